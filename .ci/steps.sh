@@ -5,7 +5,7 @@
 root=$PWD
 work=${work:?}
 hang_minutes=${hang_minutes:?}
-# The JDKs, the servers and the jars of the releases never change, so all clones share them.
+# The servers and the jars of the releases never change, so all clones share them.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/walrus-ci
 seaweedfs=4.18
 garage=2.2.0
@@ -59,13 +59,6 @@ install_tools() {
   command -v promtool >/dev/null || install_promtool
 }
 
-# Installs a JDK, and sets $jdk to its home.
-install_jdk() {
-  install_from_conda openjdk "$1"
-  jdk=$cache/openjdk-$1/lib/jvm
-  "$jdk/bin/java" -version
-}
-
 summary() {
   java -XX:TieredStopAtLevel=1 "$root/integration-tests/src/shared/java/io/walrus/testing/TestSummary.java" "$@"
 }
@@ -83,12 +76,6 @@ maven_tests() {
 built_tests() {
   maven_tests test "$already_compiled" -Denforcer.skip -pl '!node/examples' \
     -Dsurefire.failIfNoSpecifiedTests=false "$@"
-}
-
-# Java 21 has arenas only as a preview, and Java 22 to 24 reject their buffers in places where Java 25 accepts them.
-engine_on_java() {
-  install_jdk "$1"
-  maven_tests surefire:test -pl wal -Djvm="$jdk/bin/java" -Dtest=MapperTest,AppendAndReadTest,DeletedFilesTest
 }
 
 check_deployment() {

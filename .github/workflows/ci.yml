@@ -25,8 +25,11 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
-      # The script installs SeaweedFS and further JDKs with micromamba.
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # The script installs SeaweedFS with micromamba.
       - uses: mamba-org/setup-micromamba@v2
       # It needs root to install packages, mount disks and create networks.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run
@@ -46,6 +49,9 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       # This only checks that a release can be built.
       - run: .ci/release

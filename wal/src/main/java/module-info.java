@@ -5,7 +5,7 @@
  * <p>The module depends only on the JDK. The optional io_uring backend also needs Netty.
  */
 module io.walrus.wal {
-    // Before Java 22, nothing else can unmap a file.
+    // It has the option for direct I/O.
     requires jdk.unsupported;
     requires static io.netty.common;
     requires static io.netty.transport;

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * A {@link GroupWorker} whose handler may block, and may call the {@link BlockingClient}. {@link
  * BlockingGroup#work} and {@link BlockingTopic#work} start it.
  *
- * <p>The worker has up to {@code concurrency} threads of its own, which are virtual threads on Java
- * 24 and later. A handler may take any length of time, because the event loop keeps extending the
- * hold. It runs with its entry's Vert.x {@link Context}, so its appends continue the entry's trace.
+ * <p>The worker has up to {@code concurrency} virtual threads of its own. A handler may take any
+ * length of time, because the event loop keeps extending the hold. It runs with its entry's Vert.x
+ * {@link Context}, so its appends continue the entry's trace.
  *
  * <p>Close the worker before its client, which waits only briefly for running handlers.
  */

@@ -11,10 +11,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -26,9 +24,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class HandlerThreads {
 
-    /** In earlier versions, a virtual thread that blocks while synchronized stalls the others. */
-    private static final int VIRTUAL_SINCE_JAVA = 24;
-
     private static final int IDLE_SECONDS_MAX = 60;
 
     private final ThreadPoolExecutor pool;
@@ -36,7 +31,6 @@ final class HandlerThreads {
     private boolean isInterrupted;
 
     HandlerThreads(String name, int count) {
-        ThreadFactory threads = threadFactory();
         // Even virtual threads need this limit, because a handler can outlive its transaction.
         pool =
                 new ThreadPoolExecutor(
@@ -45,12 +39,7 @@ final class HandlerThreads {
                         IDLE_SECONDS_MAX,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(count),
-                        task -> {
-                            Thread thread = threads.newThread(task);
-                            thread.setName(name);
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+                        Thread.ofVirtual().name(name).factory());
         pool.allowCoreThreadTimeOut(true);
     }
 
@@ -111,18 +100,5 @@ final class HandlerThreads {
     /** Waits for {@link #shutdown} and for all handlers, and returns false after the timeout. */
     boolean awaitEnd(Duration timeout) throws InterruptedException {
         return pool.awaitTermination(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
-    }
-
-    private static ThreadFactory threadFactory() {
-        if (Runtime.version().feature() < VIRTUAL_SINCE_JAVA) {
-            return Executors.defaultThreadFactory();
-        }
-        try {
-            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-            return (ThreadFactory)
-                    Class.forName("java.lang.Thread$Builder").getMethod("factory").invoke(builder);
-        } catch (ReflectiveOperationException unavailable) {
-            return Executors.defaultThreadFactory();
-        }
     }
 }

@@ -44,10 +44,10 @@ final class JacksonJson<T> implements Codec<T> {
 
     private static final byte[] NULL = {'n', 'u', 'l', 'l'};
 
-    /** Each mapper resolves this itself, because its modules can change what a type means. */
     /** A writer, which is valid for as long as the mapper has these settings. */
     private record Writing(JacksonDefaults.Settings settings, ObjectWriter writer) {}
 
+    /** Each mapper resolves this itself, because its modules can change what a type means. */
     private final Type type;
 
     private final @Nullable ObjectMapper given;

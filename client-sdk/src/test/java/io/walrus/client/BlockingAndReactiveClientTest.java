@@ -4,7 +4,6 @@ import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.DeploymentOptions;
@@ -23,13 +22,11 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The client for threads that wait, and for libraries of Reactive Streams. */
-@Tag("jdk")
 class BlockingAndReactiveClientTest {
 
     private final Vertx vertx = Vertx.vertx();
@@ -80,9 +77,6 @@ class BlockingAndReactiveClientTest {
             names = {"WORKER", "VIRTUAL_THREAD"})
     void aVerticleThatMayWaitWaitsWithAClientOfItsOwnAndWithOneThatItWasGiven(
             ThreadingModel threads) {
-        assumeTrue(
-                threads == ThreadingModel.WORKER || Runtime.version().feature() >= 21,
-                "this JVM has no virtual threads");
         ScriptedServer server = server();
         WalrusClient given = client(server);
         var own = new AtomicReference<WalrusClient>();

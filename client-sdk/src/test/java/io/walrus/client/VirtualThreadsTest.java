@@ -2,7 +2,6 @@ package io.walrus.client;
 
 import static io.walrus.scripted.ScriptedServer.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.vertx.core.Vertx;
 import io.walrus.protocol.Reply;
@@ -17,11 +16,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The blocking client on virtual threads, where the JVM has them (21). */
-@Tag("jdk")
+/** The blocking client on virtual threads. */
 class VirtualThreadsTest {
 
     /** More than the JVM would ever start carriers for threads that cannot let go of theirs. */
@@ -38,7 +35,7 @@ class VirtualThreadsTest {
 
     @Test
     void aThousandCallersWaitAtTheSameTime() throws Exception {
-        ExecutorService threads = virtualThreads();
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         var arrived = new AtomicInteger();
         ScriptedServer server =
                 ScriptedServer.start(
@@ -68,14 +65,5 @@ class VirtualThreadsTest {
         }
         assertThat(arrived).hasValue(CALLERS);
         threads.shutdownNow();
-    }
-
-    /** By its name: the build compiles for 17. */
-    private static ExecutorService virtualThreads() throws ReflectiveOperationException {
-        if (Runtime.version().feature() < 21) {
-            abort("this JVM has no virtual threads");
-        }
-        return (ExecutorService)
-                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
     }
 }

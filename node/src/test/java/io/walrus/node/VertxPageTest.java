@@ -3,7 +3,6 @@ package io.walrus.node;
 import static io.walrus.node.NodeFixture.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClient;
@@ -55,7 +54,6 @@ class VertxPageTest {
     private static final Pattern CLASS = Pattern.compile("(?m)^(?:public final )?class (\\w+)");
     private static final Pattern PRINTS = Pattern.compile("// prints (.*)");
     private static final String ADDRESS = "127.0.0.1:8080";
-    private static final String VIRTUAL_THREADS = "ThreadingModel.VIRTUAL_THREAD";
 
     /** Turns a fragment into a program. */
     private static final String TEMPLATE =
@@ -138,7 +136,7 @@ class VertxPageTest {
         for (String page : PAGES) {
             List<String> blocks = blocksOf("node/docs/" + page);
             for (int i = 0; i < blocks.size(); i++) {
-                if (!blocks.get(i).contains("@Test") && !blocks.get(i).contains(VIRTUAL_THREADS)) {
+                if (!blocks.get(i).contains("@Test")) {
                     snippets.add(Named.of(page + ", block " + (i + 1), blocks.get(i)));
                 }
             }
@@ -154,19 +152,6 @@ class VertxPageTest {
         assertThat(expected).as("the // prints comments").isNotEmpty();
 
         assertPrints(snippet, expected);
-    }
-
-    @Test
-    @Tag("jdk")
-    void snippetsOnVirtualThreadsPrintWhatTheirCommentsSay() throws Exception {
-        assumeTrue(Runtime.version().feature() >= 21, "this JVM has no virtual threads");
-        List<String> snippets =
-                BLOCKS.stream().filter(block -> block.contains(VIRTUAL_THREADS)).toList();
-        assertThat(snippets).isNotEmpty();
-
-        for (String snippet : snippets) {
-            snippetPrintsWhatItsCommentsSay(snippet);
-        }
     }
 
     @Test

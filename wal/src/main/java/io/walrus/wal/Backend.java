@@ -4,13 +4,9 @@ package io.walrus.wal;
  * The way in which the log reads and writes its topic files. All backends use the same file format,
  * so you can switch between them whenever you open a log.
  *
- * <p>On Java 24, the JVM prints a harmless warning about {@code sun.misc.Unsafe} when the first log
- * opens, because the log uses that class to unmap files before Java 25. {@code
- * --sun-misc-unsafe-memory-access=allow} suppresses it.
- *
  * <p>{@code IO_URING} needs Linux 5.9 or newer on x86-64, with {@code /proc} mounted. It also needs
  * {@code io.netty:netty-transport-native-io_uring:linux-x86_64}. The runnable jar includes this
- * library, but an application must add it. Netty 4.2.13 (Vert.x 5.0.12) to 4.2.21 is supported, and
+ * library, but an application must add it. Netty 4.2.13 (Vert.x 5.0.12) to 4.2.22 is supported, and
  * all Netty jars must have the same version.
  *
  * <p>If the kernel or a container forbids io_uring, or Netty is incompatible, {@code Wal.open}
@@ -33,7 +29,7 @@ public enum Backend {
     /**
      * Uses Linux io_uring, and never maps topic files. An append of more than 32 KiB needs heap as
      * it does with {@link #FILE_CHANNEL}. Your application must include Netty's {@code
-     * netty-transport-native-io_uring}, version 4.2.13 to 4.2.21. Call {@link Wal#obstacle} to
+     * netty-transport-native-io_uring}, version 4.2.13 to 4.2.22. Call {@link Wal#obstacle} to
      * check whether this backend is available.
      */
     IO_URING,

@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Deleted files are released at once, without a garbage collection and without harm to readers. */
 @Tag("slow")
-@Tag("jdk")
 final class DeletedFilesTest {
 
     private static final String TOPIC = "events";

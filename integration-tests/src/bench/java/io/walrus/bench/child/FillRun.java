@@ -6,8 +6,7 @@ import io.walrus.bench.engine.LogEngine;
 import io.walrus.bench.engine.TopicAppender;
 
 /**
- * Fills an engine; then either closes it, or says so and keeps appending until the parent kills
- * it.
+ * Fills an engine; then either closes it, or says so and keeps appending until the parent kills it.
  */
 final class FillRun {
     private final Task task;

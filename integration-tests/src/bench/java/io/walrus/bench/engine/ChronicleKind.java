@@ -26,7 +26,7 @@ final class ChronicleKind implements EngineKind {
         return new Chronicle(setup);
     }
 
-    /** As its documentation asks for on Java 17, and no usage reports leave the machine. */
+    /** As its documentation asks for, and no usage reports leave the machine. */
     @Override
     public List<String> jvmFlags(Path nativeLibraries) {
         List<String> flags = new ArrayList<>();

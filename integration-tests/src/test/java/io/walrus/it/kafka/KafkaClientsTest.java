@@ -42,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real Kafka clients and Walrus's own client share three nodes whose segments roll over often. */
 @Tag("slow")
-@Tag("jdk")
 class KafkaClientsTest {
     private static final int NODES = 3;
     private static final int SEGMENT_ENTRIES = 20;

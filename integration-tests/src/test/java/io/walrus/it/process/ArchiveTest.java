@@ -102,7 +102,7 @@ class ArchiveTest {
         assertThat(none.exitCode()).isEqualTo(1);
         assertThat(none.err())
                 .isEqualTo(
-                        "walrus: Java 17 or newer is required, but %s/bin/java was not found; install Java, or set JAVA_HOME to its directory\n"
+                        "walrus: Java 25 or newer is required, but %s/bin/java was not found; install Java, or set JAVA_HOME to its directory\n"
                                 .formatted(old));
 
         Path java = Files.writeString(old.resolve("bin/java"), "#!/bin/sh\n");
@@ -110,7 +110,7 @@ class ArchiveTest {
         Files.writeString(old.resolve("release"), "X=\"1\"\nJAVA_VERSION=\"11.0.2\"\nY=\"99\"\n");
         WalrusJar.Result older = run(Map.of("JAVA_HOME", old.toString()), walrus, "--version");
         assertThat(older.exitCode()).isEqualTo(1);
-        assertThat(older.err()).contains("Java 17 or newer is required", "is older");
+        assertThat(older.err()).contains("Java 25 or newer is required", "is older");
     }
 
     @Test

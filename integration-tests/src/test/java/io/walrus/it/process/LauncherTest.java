@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The script beside the jar: the same command line, sooner. */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
 @Tag("slow")
-@Tag("jdk")
 class LauncherTest {
 
     private static final Path STRACE = Path.of("/usr/bin/strace");

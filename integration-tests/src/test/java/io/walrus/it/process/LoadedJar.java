@@ -17,7 +17,6 @@ import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 
 /**
  * Runs the client commands of a runnable jar, of any version, in this JVM. The jar has its own
@@ -74,9 +73,6 @@ public final class LoadedJar {
     }
 
     private static ClassLoader load(Path jar) {
-        // Java 17 looks for its random generators once, through the context class loader, and the
-        // jar's loader would not find them.
-        RandomGenerator.getDefault().nextInt();
         try {
             return new URLClassLoader(
                     new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader());

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 
 /**
  * Runs a scratch cluster for a moment, so that the launcher can put the classes and lambdas of a
- * node into a class data sharing archive or, on Java 25 and newer, an ahead-of-time cache.
+ * node into an ahead-of-time cache or a class data sharing archive.
  *
  * <p>It runs in a second, low-priority JVM, on token-protected loopback ports, ten seconds after
  * the first start of a new jar or JVM. The launcher skips it in a container with less than 2 GB of

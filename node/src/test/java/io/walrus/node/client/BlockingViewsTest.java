@@ -48,7 +48,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Blocking groups, topics, tables and workers on a real node. */
 @Tag("slow")
-@Tag("jdk")
 class BlockingViewsTest {
 
     private static NodeFixture node;

@@ -2,7 +2,6 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -38,7 +37,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Streams and workers follow the threads and the lifecycle of the verticle that creates them. */
-@Tag("jdk")
 @Tag("slow")
 class ConsumersInVerticlesTest {
 
@@ -110,7 +108,6 @@ class ConsumersInVerticlesTest {
 
     @Test
     void handlersOnVirtualThreadsAwaitConcurrentlyInAWorkerAndInOrderInAReader() {
-        assumeTrue(Runtime.version().feature() >= 21, "this JVM has no virtual threads");
         app.fill("a", "b", "c");
         Promise<Void> allStarted = Promise.promise();
         var started = new AtomicInteger();

@@ -2,7 +2,6 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -47,7 +46,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What becomes of a job whose handler is running when something closes. */
-@Tag("jdk")
 @Tag("slow")
 final class WorkerShutdownTest {
 
@@ -274,13 +272,9 @@ final class WorkerShutdownTest {
         await(closed);
     }
 
-    @Tag("jdk")
     @ParameterizedTest
     @EnumSource(names = {"EVENT_LOOP", "WORKER", "VIRTUAL_THREAD"})
     void handlerCanWaitForItsOwnWorkerToClose(ThreadingModel model) {
-        assumeTrue(
-                model != ThreadingModel.VIRTUAL_THREAD || Runtime.version().feature() >= 21,
-                "this JVM has no virtual threads");
         fill(1, "stop");
         var worker = new CompletableFuture<GroupWorker>();
         Function<TakenEntry, Future<?>> handler =

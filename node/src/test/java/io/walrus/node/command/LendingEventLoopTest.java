@@ -18,13 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs a server whose requests are single letters on the event loop of a node's own process. */
 @Timeout(60)
-@Tag("jdk")
 final class LendingEventLoopTest {
 
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

@@ -24,7 +24,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code --storage} chooses how the log reads and writes its files. */
 @Tag("slow")
-@Tag("jdk")
 class StorageOptionTest {
 
     private static final int ENTRIES = 300;

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** TLS at the client port of real nodes, with real certificates. */
 @Tag("slow")
-@Tag("jdk")
 class TlsTest {
 
     @TempDir private Path dir;

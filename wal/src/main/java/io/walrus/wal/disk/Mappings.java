@@ -25,8 +25,7 @@ public interface Mappings {
 
     /**
      * Returns the system's limit, which also covers the JVM's own mappings, or 0 if stream files
-     * must not be mapped, because this JVM cannot unmap them or the system cannot delete them while
-     * they are.
+     * must not be mapped, because the system cannot delete them while they are.
      */
     int max();
 

@@ -1,11 +1,12 @@
 package io.walrus.wal.disk;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Maps real files, and counts the mappings. */
@@ -15,9 +16,8 @@ final class ProcessMappings implements Mappings {
 
     private static final int LINUX_DEFAULT_MAX = 65_530;
 
-    private final Optional<Mapper> mapper = Mapper.find();
     private final AtomicInteger count = new AtomicInteger();
-    private final int max = mapper.isPresent() ? systemLimit() : 0;
+    private final int max = systemLimit();
 
     private ProcessMappings() {}
 
@@ -29,20 +29,16 @@ final class ProcessMappings implements Mappings {
         }
     }
 
-    /**
-     * Maps {@code [0, bytes)}. If the JVM cannot unmap files, that is left to the garbage
-     * collector.
-     */
+    /** Maps {@code [0, bytes)} in an arena, which can unmap them without a garbage collection. */
     MappedRegion map(FileChannel file, FileChannel.MapMode mode, long bytes) throws IOException {
-        if (mapper.isEmpty()) {
-            return new MappedRegion(file.map(mode, 0, bytes).order(ByteOrder.LITTLE_ENDIAN));
-        }
-        Mapper.Mapping mapping = mapper.get().map(file, mode, bytes);
+        // An arena whose mapping failed holds nothing, so it need not be closed.
+        Arena arena = Arena.ofShared();
+        ByteBuffer mapped = file.map(mode, 0, bytes, arena).asByteBuffer();
         count.incrementAndGet();
         return new MappedRegion(
-                mapping.bytes().order(ByteOrder.LITTLE_ENDIAN),
+                mapped.order(ByteOrder.LITTLE_ENDIAN),
                 () -> {
-                    mapping.unmap().run();
+                    arena.close();
                     count.decrementAndGet();
                 });
     }

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /** Opens disks on io_uring, if this machine and this program have all that it takes. */
 public final class Uring {
 
-    private static final String NETTY_SUPPORTED = "4.2.13 and 4.2.21";
+    private static final String NETTY_SUPPORTED = "4.2.13 and 4.2.22";
 
     private Uring() {}
 

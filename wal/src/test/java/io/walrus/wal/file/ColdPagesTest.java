@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses a sparse file, whose holes are not in the page cache, just like evicted pages. */
 @EnabledOnOs(OS.LINUX)
-@Tag("jdk")
 final class ColdPagesTest {
     private static final int FILE_BYTES = 16 << 20;
     private static final int WRITTEN_AT = 8 << 20;

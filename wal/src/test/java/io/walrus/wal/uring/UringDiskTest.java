@@ -24,14 +24,12 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files through the kernel's own io_uring. */
 @Timeout(60)
-@Tag("jdk")
 final class UringDiskTest {
 
     private static final int MANY_BYTES = 1_000_003;

@@ -15,11 +15,9 @@ import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a file does about each answer that the kernel may give; the kernel is a script here. */
-@Tag("jdk")
 final class UringFileTest {
 
     private static final int NO_SPACE = -28;

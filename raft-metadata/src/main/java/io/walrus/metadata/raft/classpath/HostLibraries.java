@@ -74,8 +74,8 @@ public final class HostLibraries {
 
     /**
      * Like {@link #requireProtobuf}, unless protobuf is in the same jar as this class, as in the
-     * runnable jar. On Java 24 and later, its first use prints a warning, which would precede the
-     * message about a directory or port in use. A bundled protobuf is checked after those.
+     * runnable jar. Its first use prints a warning, which would precede the message about a
+     * directory or port in use. A bundled protobuf is checked after those.
      */
     public static void requireProtobufEarly() {
         CodeSource own = HostLibraries.class.getProtectionDomain().getCodeSource();

@@ -15,32 +15,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import java.util.zip.Adler32;
 import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** The JDK accepts a mapped buffer like any other. CI also runs this on Java 21, 23 and 25. */
-@Tag("jdk")
-final class MapperTest {
+/** The JDK accepts a mapped buffer like any other. */
+final class ProcessMappingsTest {
     private static final byte[] CONTENT = "mapped bytes".getBytes(US_ASCII);
 
     @TempDir private Path dir;
 
-    /** All versions before 25 must map files in the same way, so each can stand for the others. */
-    static IntStream javaVersions() {
-        int running = Runtime.version().feature();
-        return running < 25 ? IntStream.range(17, 25) : IntStream.of(running);
-    }
-
-    @ParameterizedTest
-    @MethodSource("javaVersions")
-    void mappedBytesCanBeChecksummed(int javaVersion) throws IOException {
-        Mapper.Mapping mapping = map(javaVersion);
+    @Test
+    void mappedBytesCanBeChecksummed() throws IOException {
+        MappedRegion mapping = map();
         for (Checksum checksum : List.of(new CRC32C(), new Adler32())) {
             checksum.update(CONTENT);
             long expected = checksum.getValue();
@@ -50,13 +39,12 @@ final class MapperTest {
 
             assertThat(checksum.getValue()).isEqualTo(expected);
         }
-        mapping.unmap().run();
+        mapping.close();
     }
 
-    @ParameterizedTest
-    @MethodSource("javaVersions")
-    void otherThreadsCanWriteMappedBytesToAFileAndUnmapThem(int javaVersion) throws Exception {
-        Mapper.Mapping mapping = map(javaVersion);
+    @Test
+    void otherThreadsCanWriteMappedBytesToAFileAndUnmapThem() throws Exception {
+        MappedRegion mapping = map();
         ByteBuffer bytes = mapping.bytes();
         Path copy = dir.resolve("copy");
 
@@ -65,17 +53,15 @@ final class MapperTest {
                 channel.write(bytes, bytes.position()).get();
             }
         }
-        CompletableFuture.runAsync(mapping.unmap()).get();
+        CompletableFuture.runAsync(mapping::close).get();
 
         assertThat(copy).hasBinaryContent(CONTENT);
     }
 
-    private Mapper.Mapping map(int javaVersion) throws IOException {
+    private MappedRegion map() throws IOException {
         Path file = Files.write(dir.resolve("mapped"), CONTENT);
         try (var channel = FileChannel.open(file, READ, WRITE)) {
-            return Mapper.find(javaVersion)
-                    .orElseThrow()
-                    .map(channel, MapMode.READ_WRITE, CONTENT.length);
+            return ProcessMappings.ALL.map(channel, MapMode.READ_WRITE, CONTENT.length);
         }
     }
 }
