@@ -3,11 +3,15 @@ package io.walrus.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.walrus.client.WalrusClient;
+import io.walrus.client.WalrusClientException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
@@ -104,6 +108,36 @@ class StopTest {
 
             NodeFixture.await(node.node().stop());
         }
+    }
+
+    @Test
+    void appendOfItsOwnClientThatLacksAQuorumCannotPreventAStop() {
+        try (ThreeNodes nodes = ThreeNodes.start(dir, draft -> draft.rpcTimeoutMillis = 1_000)) {
+            NodeFixture.await(nodes.node(1).client().register("t"));
+            int leader = nodes.node(1).view().topic("t").orElseThrow().lastSegment().leaderNode();
+            WalrusClient client = nodes.node(leader).client();
+            NodeFixture.await(client.append("t", Buffer.buffer("first")));
+            Promise<Void> appending = Promise.promise();
+            appendUntilFailure(client, appending);
+            List<Future<Void>> others =
+                    IntStream.rangeClosed(1, 3)
+                            .filter(id -> id != leader)
+                            .mapToObj(id -> nodes.node(id).stopAtOnce())
+                            .toList();
+            NodeFixture.await(Future.all(others));
+
+            nodes.stop(leader);
+
+            assertThat(appending.future().toCompletionStage())
+                    .failsWithin(Duration.ofSeconds(30))
+                    .withThrowableThat()
+                    .withCauseInstanceOf(WalrusClientException.class);
+        }
+    }
+
+    private static void appendUntilFailure(WalrusClient client, Promise<Void> ended) {
+        client.append("t", Buffer.buffer("next"))
+                .onComplete(stored -> appendUntilFailure(client, ended), ended::fail);
     }
 
     /** Returns how many entries of a new topic a reader has received before the node stopped. */

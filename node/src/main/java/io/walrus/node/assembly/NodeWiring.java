@@ -323,7 +323,11 @@ public final class NodeWiring {
     }
 
     private Future<Void> openForThisProcess() {
-        local = new LocalVerticle(PartOptions.protocol(options), services.future());
+        local =
+                new LocalVerticle(
+                        PartOptions.protocol(options),
+                        services.future(),
+                        options.rpcTimeoutMillis());
         return parts.deploy(
                         outOfMemory.watched(local),
                         ThreadingModel.EVENT_LOOP,

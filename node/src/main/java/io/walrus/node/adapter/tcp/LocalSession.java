@@ -46,6 +46,7 @@ final class LocalSession {
 
     private final Context context;
     private final ProtocolOptions options;
+    private final long finishMillisMax;
     private final Queue<Call> arrived = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean awake = new AtomicBoolean();
     private final AtomicInteger openRequests = new AtomicInteger();
@@ -73,7 +74,11 @@ final class LocalSession {
      * @param services completes when the node is ready; what is asked before waits until then
      */
     LocalSession(
-            Context context, Future<ProtocolVerticle.Services> services, ProtocolOptions options) {
+            Context context,
+            Future<ProtocolVerticle.Services> services,
+            ProtocolOptions options,
+            long finishMillisMax) {
+        this.finishMillisMax = finishMillisMax;
         this.context = context;
         this.options = options;
         services.onComplete(opened -> context.runOnContext(turn -> attach(opened)));
@@ -298,13 +303,27 @@ final class LocalSession {
         }
     }
 
-    /** Refuses what comes from now on; completes when everything before it is answered. */
+    /**
+     * Refuses what comes from now on, and completes when everything before it is answered or the
+     * time is up. A write that lacks its quorum is answered only when the storage closes.
+     */
     Future<Void> finish() {
         closing = true;
         if (openRequests.get() == 0) {
             finished.tryComplete();
         }
-        return finished.future();
+        Promise<Void> ended = Promise.promise();
+        finished.future().onComplete(done -> ended.tryComplete());
+        if (!ended.future().isComplete()) {
+            // The caller's verticle may end first, which would cancel a timer of its own.
+            context.runOnContext(turn -> completeAtLimit(ended));
+        }
+        return ended.future();
+    }
+
+    private void completeAtLimit(Promise<Void> ended) {
+        long timer = context.owner().setTimer(finishMillisMax, late -> ended.tryComplete());
+        ended.future().onComplete(done -> context.owner().cancelTimer(timer));
     }
 
     static Optional<Reply.Err> refusalOfSize(ProtocolOptions options, long bytes) {

@@ -14,20 +14,24 @@ public final class LocalVerticle extends VerticleBase {
 
     private final ProtocolOptions options;
     private final Future<ProtocolVerticle.Services> services;
+    private final long rpcMillis;
 
     private final Set<LocalTransport> connections = ConcurrentHashMap.newKeySet();
 
     /**
      * @param services completes when the node is ready to serve
+     * @param rpcMillis how long closing waits for the requests in flight
      */
-    public LocalVerticle(ProtocolOptions options, Future<ProtocolVerticle.Services> services) {
+    public LocalVerticle(
+            ProtocolOptions options, Future<ProtocolVerticle.Services> services, long rpcMillis) {
+        this.rpcMillis = rpcMillis;
         this.options = options;
         this.services = services;
     }
 
     /** Any thread, once the deployment has succeeded. */
     public LocalTransport open() {
-        var session = new LocalSession(context, services, options);
+        var session = new LocalSession(context, services, options, rpcMillis);
         var connection = new LocalTransport(session, options, connections::remove);
         connections.add(connection);
         return connection;
