@@ -25,6 +25,7 @@ import io.walrus.node.task.Sickness;
 import io.walrus.node.task.Stages;
 import io.walrus.node.task.Ticker;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -64,6 +65,9 @@ public final class NodeMonitor implements MaintainedPart {
 
     /** Longer than a request on a dead connection takes to time out. */
     private static final long RECONNECT_MILLIS = 6_000;
+
+    /** The weight of a read. Fewer than 128 a second fill no processor, and are noise. */
+    private static final long READ_BYTES = Load.RATE_MIN / 128;
 
     /** Only the first probe of a link in each round carries reports. */
     private static final byte[] PING = {};
@@ -310,7 +314,7 @@ public final class NodeMonitor implements MaintainedPart {
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
         reads.update(
-                store.replicas().readCount() << 10,
+                store.replicas().readCount() * READ_BYTES,
                 peersRate(Work::readRate, 0.5),
                 isCalm,
                 isLate,
@@ -432,7 +436,7 @@ public final class NodeMonitor implements MaintainedPart {
         var ring = new ArrayList<>(links.tailMap(self.nodeId()).values());
         ring.addAll(links.headMap(self.nodeId()).values());
         if (ring.size() <= NEIGHBOURS) {
-            return ring;
+            return Collections.unmodifiableList(ring);
         }
         List<Link> distant = ring.subList(NEIGHBOURS / 2, ring.size() - NEIGHBOURS / 2);
         var round = new LinkedHashSet<>(ring);
