@@ -5,6 +5,7 @@ import io.vertx.core.VerticleBase;
 import io.vertx.core.WorkerExecutor;
 import io.walrus.node.task.OutOfMemory;
 import io.walrus.wal.Wal;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Opens and closes the segment store on a worker thread and lends it a worker pool.
@@ -31,7 +32,9 @@ public final class StorageVerticle extends VerticleBase {
     public Future<?> start() {
         pool = vertx.createSharedWorkerExecutor(poolName, workers);
         try {
-            store.open(this::execute, options -> Wal.open(options.openFilesMax(openFilesMax)));
+            store.open(
+                    work -> execute(pool, work),
+                    options -> Wal.open(options.openFilesMax(openFilesMax)));
         } catch (RuntimeException refused) {
             pool.close();
             return Future.failedFuture(refused);
@@ -39,19 +42,24 @@ public final class StorageVerticle extends VerticleBase {
         return Future.succeededFuture();
     }
 
-    private void execute(Runnable work) {
-        // A listener on the future would wake the caller's event loop after every task.
-        pool.executeBlocking(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (RuntimeException | Error thrown) {
-                        OutOfMemory.check(thrown);
-                        throw thrown;
-                    }
-                    return null;
-                },
-                false);
+    /** Like any executor, this throws a {@link RejectedExecutionException} once it is closed. */
+    static void execute(WorkerExecutor pool, Runnable work) {
+        try {
+            // A listener on the future would wake the caller's event loop after every task.
+            pool.executeBlocking(
+                    () -> {
+                        try {
+                            work.run();
+                        } catch (RuntimeException | Error thrown) {
+                            OutOfMemory.check(thrown);
+                            throw thrown;
+                        }
+                        return null;
+                    },
+                    false);
+        } catch (IllegalStateException closed) {
+            throw new RejectedExecutionException("the storage workers have stopped", closed);
+        }
     }
 
     @Override

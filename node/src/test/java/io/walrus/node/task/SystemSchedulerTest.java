@@ -6,10 +6,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.vertx.core.Vertx;
-import io.vertx.core.WorkerExecutor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -17,10 +17,8 @@ import org.slf4j.LoggerFactory;
 final class SystemSchedulerTest {
     @Test
     void timerThatFindsItsWorkersStoppedIsNotAnError() {
-        Vertx vertx = Vertx.vertx();
-        WorkerExecutor workers = vertx.createSharedWorkerExecutor("stopped");
-        workers.close().await();
-        vertx.close().await();
+        ExecutorService workers = Executors.newSingleThreadExecutor();
+        workers.close();
         var lines = new ListAppender<ILoggingEvent>();
         lines.list = new CopyOnWriteArrayList<>();
         lines.start();
@@ -28,7 +26,7 @@ final class SystemSchedulerTest {
         logger.addAppender(lines);
 
         try (var scheduler = new SystemScheduler("stopping")) {
-            scheduler.schedule(0, () -> workers.executeBlocking(() -> 1, false));
+            scheduler.schedule(0, () -> workers.execute(() -> {}));
             scheduler.schedule(
                     0,
                     () -> {
