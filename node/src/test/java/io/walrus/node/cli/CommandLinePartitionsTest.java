@@ -239,7 +239,7 @@ class CommandLinePartitionsTest {
                                                                         == 2));
 
         assertThat(run("topic list").rows())
-                .anyMatch(row -> row.matches("counted 6 [1-3,]+ 6 3 0 3 .*"));
+                .anyMatch(row -> row.matches("counted 6 [1-3,]+ 6 3 0 3( .*)?"));
         assertThat(run("topic describe counted").rows())
                 .hasSize(1 + 6)
                 .anyMatch(row -> row.matches("2 1 sealed \\d 2 .*"));
