@@ -274,10 +274,10 @@
         <enforcer.skip>true</enforcer.skip>
         <!-- The jar of Aeron registers annotation processors for its own build. -->
         <maven.compiler.proc>none</maven.compiler.proc>
-        <rocksdb.version>10.10.1</rocksdb.version>
+        <rocksdb.version>11.14.0</rocksdb.version>
         <chronicle-queue.version>2026.4</chronicle-queue.version>
-        <artemis.version>2.42.0</artemis.version>
-        <jnats.version>2.25.0</jnats.version>
+        <artemis.version>2.58.0</artemis.version>
+        <jnats.version>2.27.0</jnats.version>
       </properties>
       <dependencies>
         <dependency>
