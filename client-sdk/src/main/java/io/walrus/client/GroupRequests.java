@@ -16,6 +16,7 @@ import io.walrus.protocol.TopicName;
 import io.walrus.protocol.internal.Fields;
 import io.walrus.protocol.internal.KnownFields;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -198,7 +199,7 @@ final class GroupRequests {
                     .forEach(one -> taken.add(TakenEntry.of(one, true, part.partition(), ids)));
             lastServed = part.partition();
         }
-        return taken;
+        return Collections.unmodifiableList(taken);
     }
 
     private static boolean needsSweep(Throwable failure) {

@@ -31,9 +31,6 @@ import java.util.stream.StreamSupport;
  */
 record JacksonLosses(Mappers mappers, ObjectWriter writer) {
 
-    private static final String FOREIGN =
-            "expected an object with any of the fields %s, got one with %s";
-
     /** A document, with the classes of its objects by the field names that lead to them. */
     private record Outline(JsonNode tree, Map<List<String>, Set<Class<?>>> classes) {
 
@@ -151,7 +148,10 @@ record JacksonLosses(Mappers mappers, ObjectWriter writer) {
         return IntStream.range(0, Math.min(found.size(), again.size()))
                 .filter(i -> isUnknown.test(found.get(i)) && !again.get(i).isEmpty())
                 .filter(i -> Collections.disjoint(found.get(i), again.get(i)))
-                .mapToObj(i -> FOREIGN.formatted(again.get(i), found.get(i)))
+                .mapToObj(
+                        i ->
+                                "expected an object with any of the fields %s, got one with %s"
+                                        .formatted(again.get(i), found.get(i)))
                 .findFirst();
     }
 

@@ -10,6 +10,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.AfterEach;
@@ -138,7 +139,7 @@ class UnknownCommitsTest {
                 all.add(series);
             }
         }
-        return all;
+        return Collections.unmodifiableList(all);
     }
 
     /** Has one cursor in segment 1. Each request that moves it meets the next fault. */

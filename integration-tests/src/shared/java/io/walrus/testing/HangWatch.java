@@ -45,7 +45,7 @@ public final class HangWatch implements TestExecutionListener {
         isHung.cancel(false);
         if (limit.isPresent() && running.isPresent()) {
             isHung = new CompletableFuture<>();
-            var unused =
+            var _ =
                     isHung.completeOnTimeout(true, limit.get().toMillis(), TimeUnit.MILLISECONDS)
                             .thenRun(() -> whenHung.accept(report(running.get())));
         }

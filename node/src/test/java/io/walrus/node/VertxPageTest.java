@@ -55,22 +55,6 @@ class VertxPageTest {
     private static final Pattern PRINTS = Pattern.compile("// prints (.*)");
     private static final String ADDRESS = "127.0.0.1:8080";
 
-    /** Turns a fragment into a program. */
-    private static final String TEMPLATE =
-            """
-            import io.vertx.core.*;
-            import io.vertx.core.buffer.Buffer;
-            import io.vertx.core.json.JsonObject;
-            import io.walrus.client.*;
-            import io.walrus.protocol.TopicRecord;
-            public final class Fragment {
-                public static void main(String[] args) {
-                    Vertx vertx = Vertx.vertx();
-                    %s
-                }
-            }
-            """;
-
     /** Precedes a fragment that does not connect to the node itself. */
     private static final String CLIENT =
             """
@@ -220,7 +204,7 @@ class VertxPageTest {
     /** Changes the ports, so that the program uses no port of another process. */
     private static String programOf(String block) {
         String fragment = block.contains(ADDRESS) ? block : CLIENT + block;
-        String program = CLASS.matcher(block).find() ? block : TEMPLATE.formatted(fragment);
+        String program = CLASS.matcher(block).find() ? block : withMainMethod(fragment);
         if (!block.contains(ADDRESS)) {
             assertThat(block)
                     .as("a client must name " + ADDRESS)
@@ -263,5 +247,22 @@ class VertxPageTest {
 
     private URLClassLoader newLoader() throws IOException {
         return new URLClassLoader(new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
+    }
+
+    private static String withMainMethod(String fragment) {
+        return """
+            import io.vertx.core.*;
+            import io.vertx.core.buffer.Buffer;
+            import io.vertx.core.json.JsonObject;
+            import io.walrus.client.*;
+            import io.walrus.protocol.TopicRecord;
+            public final class Fragment {
+                public static void main(String[] args) {
+                    Vertx vertx = Vertx.vertx();
+                    %s
+                }
+            }
+            """
+                .formatted(fragment);
     }
 }

@@ -101,7 +101,7 @@ final class LoneAppenderTest {
         duringOwnSync =
                 () -> {
                     duringOwnSync = () -> {};
-                    var unused =
+                    var _ =
                             appendAsync()
                                     .thenRun(() -> completedOn.complete(Thread.currentThread()));
                 };

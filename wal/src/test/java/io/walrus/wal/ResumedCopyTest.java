@@ -62,7 +62,7 @@ final class ResumedCopyTest {
         Arrays.fill(payload, (byte) 'x');
         for (long offset = wal.endOffset(TOPIC); offset < end; offset++) {
             Instant time = Instant.ofEpochMilli(START_MILLIS + offset);
-            var unused = wal.appendBatchAsync(TOPIC, List.of(ByteBuffer.wrap(payload)), time);
+            var _ = wal.appendBatchAsync(TOPIC, List.of(ByteBuffer.wrap(payload)), time);
         }
     }
 }

@@ -221,7 +221,7 @@ final class WrittenOnceTest {
         log.wal.append("t0", Setups.bytes("measured"));
         List<Path> writes = log.recordWrites("journal");
         for (int topic = 0; topic < topics; topic++) {
-            var unused = log.wal.appendAsync("t" + topic, Setups.buffer("x".repeat(bytes)));
+            var _ = log.wal.appendAsync("t" + topic, Setups.buffer("x".repeat(bytes)));
         }
         log.tasks.advance(Duration.ZERO);
 

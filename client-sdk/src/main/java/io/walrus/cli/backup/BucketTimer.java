@@ -43,7 +43,7 @@ interface BucketTimer {
 
         @Override
         public void repeat(int seconds, Runnable task) {
-            var unused = thread.scheduleWithFixedDelay(task, seconds, seconds, TimeUnit.SECONDS);
+            var _ = thread.scheduleWithFixedDelay(task, seconds, seconds, TimeUnit.SECONDS);
         }
 
         @Override

@@ -16,6 +16,7 @@ import io.walrus.internal.WebTokens;
 import io.walrus.text.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
@@ -42,7 +43,7 @@ public final class Credentials {
         if (hasPassword(stronger)) {
             replaced.addAll(Set.of(LOGIN_PASSWORD, LOGIN_PASSWORD_FILE));
         }
-        return replaced;
+        return Collections.unmodifiableSet(replaced);
     }
 
     /** Asks at the terminal for a password that the settings lack. */

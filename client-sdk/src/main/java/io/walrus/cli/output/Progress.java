@@ -119,10 +119,8 @@ public final class Progress implements AutoCloseable {
         static ProgressBar create(CliStreams streams, String task, long total, Unit unit) {
             var consumer =
                     new ConsoleProgressBarConsumer(streams.err(), BAR_COLUMNS) {
-                        /**
-                         * Progress ends the line itself, because the library does not after a very
-                         * short task.
-                         */
+                        // Progress ends the line itself, because the library does not after a very
+                        // short task.
                         @Override
                         public void close() {}
                     };

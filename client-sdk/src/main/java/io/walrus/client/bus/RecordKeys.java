@@ -61,7 +61,7 @@ final class RecordKeys {
             return message;
         }
         if (frameBytesMax == 0 && nanoClock.getAsLong() - askedNanos >= RECHECK_NANOS) {
-            var unused = check();
+            var _ = check();
         }
         int valueBytes = message.payload().length();
         // The client has a limit of its own. Only a larger value shows that it was raised too.

@@ -77,7 +77,7 @@ public final class SuppliedTokens {
         } catch (RuntimeException thrown) {
             supplied.completeExceptionally(thrown);
         }
-        var unused =
+        var _ =
                 supplied.orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
                         .whenComplete((text, failure) -> settle(next, text, failure));
     }

@@ -13,6 +13,7 @@ import io.walrus.protocol.Reply;
 import io.walrus.report.MetricsReport;
 import io.walrus.report.ReportJson;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +138,7 @@ final class ClusterMembers {
                     .forEach((id, node) -> addresses.put(id, node.clientAddr()));
             addresses.values().removeIf(String::isEmpty);
             addresses.values().forEach(ServerAddress::parse);
-            return addresses;
+            return Collections.unmodifiableMap(addresses);
         } catch (DecodeException | IllegalArgumentException otherForm) {
             return Map.of();
         }

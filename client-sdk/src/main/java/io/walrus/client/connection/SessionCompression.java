@@ -121,22 +121,22 @@ final class SessionCompression {
 
     /** A PUT stays as it is, because the node chooses its partition by its content. */
     private BatchCommand.@Nullable Append batchAppend(Command append) {
-        if (append instanceof Command.AppendBatch || append instanceof Command.Append) {
-            return compressed((Command.OnTopic) append, 0, 0, 0, Optional.empty());
-        } else if (append instanceof Command.AppendNumbered it && it.producer() != 0) {
-            return compressed(it, it.segment(), it.producer(), it.sequence(), Optional.empty());
-        } else if (append instanceof RecordCommand.Append it) {
-            return compressed(it, it.segment(), it.producer(), it.sequence(), Optional.empty());
-        } else if (append instanceof TransactionCommand.AppendRecords it) {
-            var transaction = new BatchCommand.Transactional(it.producer(), it.joins());
-            return compressed(
-                    it,
-                    it.segment(),
-                    it.producer().producerId(),
-                    it.sequence(),
-                    Optional.of(transaction));
-        }
-        return null;
+        return switch (append) {
+            case Command.AppendBatch _, Command.Append _ ->
+                    compressed((Command.OnTopic) append, 0, 0, 0, Optional.empty());
+            case Command.AppendNumbered it when it.producer() != 0 ->
+                    compressed(it, it.segment(), it.producer(), it.sequence(), Optional.empty());
+            case RecordCommand.Append it ->
+                    compressed(it, it.segment(), it.producer(), it.sequence(), Optional.empty());
+            case TransactionCommand.AppendRecords it ->
+                    compressed(
+                            it,
+                            it.segment(),
+                            it.producer().producerId(),
+                            it.sequence(),
+                            Optional.of(new BatchCommand.Transactional(it.producer(), it.joins())));
+            default -> null;
+        };
     }
 
     private BatchCommand.@Nullable Append compressed(

@@ -28,8 +28,6 @@ final class S3Errors {
 
     private static final String TRUST_SERVER =
             "check the server's certificate, and for a private authority set AWS_CA_BUNDLE to its PEM file, or give javax.net.ssl.trustStore its trustStorePassword";
-    private static final String TRY_PATH_STYLE =
-            "; if the server does not support buckets in host names, add the parameter path-style=true, as in '%s?path-style=true'";
 
     private final S3Location location;
     private final String server;
@@ -59,7 +57,8 @@ final class S3Errors {
                         : trustAdvice(failure);
         String hint =
                 mayNeedPathStyle && mayBeMisaddressed(failure)
-                        ? TRY_PATH_STYLE.formatted(location.url())
+                        ? "; if the server does not support buckets in host names, add the parameter path-style=true, as in '%s?path-style=true'"
+                                .formatted(location.url())
                         : "";
         return advice.isPresent()
                 ? new StoreException(Kind.REFUSED, message + "; " + advice.get() + hint)

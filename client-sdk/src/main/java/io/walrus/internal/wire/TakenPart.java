@@ -2,6 +2,7 @@ package io.walrus.internal.wire;
 
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -66,6 +67,6 @@ public record TakenPart(int partition, long topicId, long groupId, List<Buffer> 
             reply.addAll(part.entries);
         }
         reply.add(0, origins.slice(0, origins.length() - Integer.BYTES));
-        return reply;
+        return Collections.unmodifiableList(reply);
     }
 }

@@ -12,13 +12,6 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 final class UpgradeCommandTest extends CliAtServer {
-    private static final String HEALTH =
-            """
-            {"verdict":"healthy","reasons":[],"topics":0,"partitions":0,"feature_level":{
-            "current":7,"possible":%d,"older_members":[%s],"waiting":["rebalancing (level 8)"],
-            "higher_levels":[{"level":8,"enables":"zones","oldest_release":"0.2.0"},
-            {"level":9,"enables":"losses","oldest_release":"0.3.0"}]}}
-            """;
 
     @Test
     void dryRunShowsWhatIsEnabledAndWhatCannotBeUndone() {
@@ -96,7 +89,7 @@ final class UpgradeCommandTest extends CliAtServer {
         useServer(
                 request ->
                         request instanceof Command.Health
-                                ? new Reply.Json(HEALTH.formatted(possible, olderMembers))
+                                ? new Reply.Json(health(possible, olderMembers))
                                 : Reply.ok());
     }
 
@@ -109,5 +102,15 @@ final class UpgradeCommandTest extends CliAtServer {
 
     private void assertNotUpgraded() {
         assertThat(server.received()).noneMatch(Command.Upgrade.class::isInstance);
+    }
+
+    private static String health(int possible, String olderMembers) {
+        return """
+            {"verdict":"healthy","reasons":[],"topics":0,"partitions":0,"feature_level":{
+            "current":7,"possible":%d,"older_members":[%s],"waiting":["rebalancing (level 8)"],
+            "higher_levels":[{"level":8,"enables":"zones","oldest_release":"0.2.0"},
+            {"level":9,"enables":"losses","oldest_release":"0.3.0"}]}}
+            """
+                .formatted(possible, olderMembers);
     }
 }

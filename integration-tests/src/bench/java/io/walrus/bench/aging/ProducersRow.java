@@ -116,7 +116,7 @@ final class ProducersRow {
         for (int partition = 0; partition < options.kafkaPartitions; partition++) {
             var record = new ProducerRecord<String, String>(TOPIC, partition, null, VALUE);
             for (int i = 0; i < options.batchRecords && !outcome.isDone(); i++) {
-                var unused = producer.send(record, callback);
+                var _ = producer.send(record, callback);
             }
         }
         producer.flush();

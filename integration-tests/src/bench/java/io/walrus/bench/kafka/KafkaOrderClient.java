@@ -60,7 +60,7 @@ final class KafkaOrderClient implements OrderClient {
                 window.release(REFILL - 1);
             }
             Order order = orders.get(sent);
-            var unused =
+            var _ =
                     producer.send(
                             new ProducerRecord<>(topic, order.customer(), order), acknowledged);
         }

@@ -52,7 +52,7 @@ final class OrderClientProcess implements AutoCloseable {
                 CompletableFuture.runAsync(
                         () -> {},
                         CompletableFuture.delayedExecutor(STEP_SECONDS_MAX, TimeUnit.SECONDS));
-        var unused = timeout.thenRun(process::destroyForcibly);
+        var _ = timeout.thenRun(process::destroyForcibly);
         try {
             for (String answer = answers.readLine(); answer != null; answer = answers.readLine()) {
                 if (answer.startsWith(OrderClientMain.ANSWER)) {

@@ -260,7 +260,7 @@ final class SealedTopics {
                 byte[] key = keys.apply(number);
                 byte[] value = values.apply(number);
                 payloadBytes += value.length;
-                var unused =
+                var _ =
                         producer.send(
                                 new ProducerRecord<>(topic, key.length == 0 ? null : key, value));
             }

@@ -120,7 +120,7 @@ final class ShareGroup implements AutoCloseable {
         Thread.sleep(SETTLING_MILLIS);
         try (var producer = newProducer("5")) {
             for (int i = 0; i < SKEWED_RECORDS; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, 0, null, event()));
+                var _ = producer.send(new ProducerRecord<>(topic, 0, null, event()));
             }
         }
         return rate.call();

@@ -99,7 +99,7 @@ final class SteadyTraffic implements AutoCloseable {
             }
             byte[] key = ("customer-" + random.nextInt(KEYS)).getBytes(UTF_8);
             byte[] event = events.get(random.nextInt(events.size()));
-            var unused = producer.send(new ProducerRecord<>(topic, key, event));
+            var _ = producer.send(new ProducerRecord<>(topic, key, event));
             bytes += event.length;
         }
         producer.flush();

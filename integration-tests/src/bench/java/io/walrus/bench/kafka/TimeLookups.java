@@ -130,7 +130,7 @@ final class TimeLookups {
                                 layout.batchBytes()))) {
             for (int i = 0; i < filled.records(); i++) {
                 byte[] event = events.get(i % events.size());
-                var unused =
+                var _ =
                         producer.send(
                                 new ProducerRecord<>(topic, 0, filled.millisOf(i), null, event));
             }

@@ -45,7 +45,7 @@ final class CommandRuns {
     private static final byte[] EVENT = new byte[AppendRuns.ENTRY_BYTES];
 
     /** A client of one log, for any thread. A version is what the server's condition compares. */
-    private interface Client {
+    interface Client {
 
         /** Returns the current version of a key, given the last known one. */
         long read(String key, long version) throws Exception;

@@ -158,8 +158,7 @@ final class KafkaTraffic {
     private static CompletionStage<Void> send(
             KafkaProducer<String, String> producer, ProducerRecord<String, String> record) {
         Promise<Void> acknowledged = Promise.promise();
-        var unused =
-                producer.send(record, (metadata, failure) -> acknowledged.complete(null, failure));
+        var _ = producer.send(record, (metadata, failure) -> acknowledged.complete(null, failure));
         return acknowledged.future().toCompletionStage();
     }
 }

@@ -78,7 +78,7 @@ final class Load implements AutoCloseable {
     void start(double entriesPerSecond) {
         intervalNanos = (long) (1e9 / entriesPerSecond);
         startNanos = System.nanoTime();
-        var unused = sender.scheduleAtFixedRate(this::send, 0, intervalNanos, TimeUnit.NANOSECONDS);
+        var _ = sender.scheduleAtFixedRate(this::send, 0, intervalNanos, TimeUnit.NANOSECONDS);
     }
 
     private void send() {

@@ -155,7 +155,7 @@ final class Traffic implements AutoCloseable {
                 new KafkaProducer<>(
                         settings, new ByteArraySerializer(), new ByteArraySerializer())) {
             while (continues()) {
-                var unused = producer.send(new ProducerRecord<>(topic, entry), onReply);
+                var _ = producer.send(new ProducerRecord<>(topic, entry), onReply);
             }
         }
     }

@@ -272,7 +272,7 @@ final class Scenario {
         int count = Math.min(CONNECTIONS, (topics.size() + IN_FLIGHT - 1) / IN_FLIGHT);
         for (int i = 0; i < count; i++) {
             int node = live[i % live.length];
-            var unused = connections.submit(() -> drain(waiting, node, request));
+            var _ = connections.submit(() -> drain(waiting, node, request));
         }
         for (int i = 0; i < count; i++) {
             connections.take().get();

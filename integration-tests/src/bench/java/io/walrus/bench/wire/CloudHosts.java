@@ -76,8 +76,7 @@ final class CloudHosts implements Hosts, Closeable {
         public void write(byte[] bytes, int start, int length) {
             freeBytes.acquireUninterruptibly(length);
             byte[] copy = Arrays.copyOfRange(bytes, start, start + length);
-            var unused =
-                    writer.schedule(() -> deliver(copy), ONE_WAY_MICROS, TimeUnit.MICROSECONDS);
+            var _ = writer.schedule(() -> deliver(copy), ONE_WAY_MICROS, TimeUnit.MICROSECONDS);
         }
 
         private void deliver(byte[] bytes) {

@@ -61,7 +61,7 @@ final class PipelinedLoad implements AutoCloseable {
                 long number = sent.getAndIncrement();
                 int partition = (int) (number % PARTITIONS);
                 var record = new ProducerRecord<>(TOPIC, partition, "", Long.toString(number));
-                var unused = producer.send(record, (ack, failure) -> onReply(number, ack, failure));
+                var _ = producer.send(record, (ack, failure) -> onReply(number, ack, failure));
             }
             LockSupport.parkNanos(PAUSE_NANOS);
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -32,7 +33,7 @@ record Delivery(int segment, long offset, int deliveries, String value) {
             in.get(value);
             taken.add(new Delivery(segment, offset, deliveries, new String(value, US_ASCII)));
         }
-        return taken;
+        return Collections.unmodifiableList(taken);
     }
 
     /** Returns the next delivery of the same entry. */

@@ -116,7 +116,7 @@ final class DeletingLog {
 
     /** The caller has given up, so the answer is dropped. */
     private void happenLate(int index) {
-        Runnable unused = late.remove(index).get();
+        Runnable _ = late.remove(index).get();
     }
 
     private void alone(Runnable call) {

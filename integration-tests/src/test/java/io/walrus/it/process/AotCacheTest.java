@@ -30,7 +30,6 @@ class AotCacheTest {
         Files.createDirectory(dir.resolve("walrus"));
         StubJdk.writeJava(dir.resolve("bin"));
         StubJdk.writeCommand(dir.resolve("bin"), "sleep", "");
-        setVersion("25.0.2");
     }
 
     @Test
@@ -55,15 +54,13 @@ class AotCacheTest {
 
     @ParameterizedTest
     @CsvSource({
-        "24, node, -ea",
-        "25, get, -ea",
-        "25, node, -javaagent:agent.jar",
-        "25, node, --add-opens=java.base/java.lang=ALL-UNNAMED",
-        "25, node, -XX:+UseZGC"
+        "get, -ea",
+        "node, -javaagent:agent.jar",
+        "node, --add-opens=java.base/java.lang=ALL-UNNAMED",
+        "node, -XX:+UseZGC"
     })
-    void classArchiveIsUsedWhereTheCacheDoesNotFit(String version, String command, String option)
+    void classArchiveIsUsedWhereTheCacheDoesNotFit(String command, String option)
             throws IOException {
-        setVersion(version);
         javaArguments(command, option);
 
         assertThat(javaArguments(command, option))
@@ -97,9 +94,5 @@ class AotCacheTest {
         try (Stream<Path> files = Files.list(dir.resolve("walrus"))) {
             return files.filter(file -> file.toString().endsWith(suffix)).toList();
         }
-    }
-
-    private void setVersion(String version) throws IOException {
-        Files.writeString(dir.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
     }
 }

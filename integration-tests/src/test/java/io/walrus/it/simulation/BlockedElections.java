@@ -48,7 +48,7 @@ final class BlockedElections {
         Node node = cluster.machine(member.process.id).running().orElseThrow();
         long blockedMillis = sinceMillis;
         if (node.isServing()) {
-            var unused =
+            var _ =
                     node.health()
                             .askForVerdict()
                             .thenAccept(verdict -> check(verdict, blockedMillis));

@@ -144,7 +144,7 @@ final class CommandLineBridge implements AutoCloseable {
     private void relay(Node node, NetSocket socket, Command request) {
         Buffer frame = Buffer.buffer();
         ReplyWriter.append(frame, answer(node, request));
-        var unused = socket.write(frame);
+        var _ = socket.write(frame);
     }
 
     /** A real node answers the first four in its session, which the simulation does not have. */

@@ -114,7 +114,7 @@ final class KafkaBridge implements AutoCloseable {
         byte[] bytes =
                 Utils.toArray(
                         RequestUtils.serialize(head.data(), head.headerVersion(), reply, version));
-        var unused = socket.write(Buffer.buffer().appendInt(bytes.length).appendBytes(bytes));
+        var _ = socket.write(Buffer.buffer().appendInt(bytes.length).appendBytes(bytes));
     }
 
     private int portOf(int nodeId) {

@@ -100,7 +100,7 @@ final class KafkaLink {
                 new ApiVersionsRequestData()
                         .setClientSoftwareName(softwareName)
                         .setClientSoftwareVersion("1");
-        var unused = send(request, 3, ApiVersionsResponseData.class);
+        var _ = send(request, 3, ApiVersionsResponseData.class);
         return this;
     }
 

@@ -84,25 +84,25 @@ final class LastCopyFault {
 
     /** Kills, pauses or cuts off a node, and returns what ends that. */
     private Runnable takeDown(Machine machine) {
-        switch (time.between(1, 3)) {
+        return switch (time.between(1, 3)) {
             case 1 -> {
                 machine.note("FAULT: is killed");
                 machine.kill();
-                return machine::start;
+                yield machine::start;
             }
             case 2 -> {
                 machine.note("FAULT: is paused");
                 var run = machine.running().map(Node::process);
                 run.ifPresent(NodeProcess::pause);
-                return () -> run.ifPresent(NodeProcess::resume);
+                yield () -> run.ifPresent(NodeProcess::resume);
             }
             default -> {
                 machine.note("FAULT: is cut off");
                 cutOff.add(machine);
                 cluster.isolate(machine, true);
-                return () -> reconnect(machine);
+                yield () -> reconnect(machine);
             }
-        }
+        };
     }
 
     /** The links to another node that is cut off stay cut. */

@@ -169,7 +169,7 @@ final class LastingFaultRun {
         time.runFor(STARTED_MILLIS);
         int node = nodeWith(Role.FOLLOWER, Set.of());
         describe("%s on node %d".formatted(sickness, node));
-        var unused = sickness.begin(cluster, cluster.machine(node), load.bytesPerSecond());
+        var _ = sickness.begin(cluster, cluster.machine(node), load.bytesPerSecond());
         time.runFor(RECOVERY_MILLIS);
         checkService(Set.of(node), NODE_CODES, PROBING_MILLIS);
     }

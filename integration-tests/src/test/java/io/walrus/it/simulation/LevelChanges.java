@@ -71,7 +71,7 @@ final class LevelChanges {
             node.process()
                     .run(
                             () -> {
-                                var unused = Upgrades.upgrade(node.member(), level);
+                                var _ = Upgrades.upgrade(node.member(), level);
                             });
         }
         cluster.time.afterMillis(RETRY_MILLIS, () -> keepAsking(level));

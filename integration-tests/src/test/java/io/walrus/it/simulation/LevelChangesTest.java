@@ -57,7 +57,7 @@ final class LevelChangesTest {
         node.process()
                 .run(
                         () -> {
-                            var unused = Upgrades.upgrade(node.member(), LEVEL);
+                            var _ = Upgrades.upgrade(node.member(), LEVEL);
                         });
         time.runFor(1_000);
     }

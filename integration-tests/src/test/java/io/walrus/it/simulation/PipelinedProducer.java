@@ -85,7 +85,7 @@ final class PipelinedProducer {
     /** Sends this many bursts, one per millisecond. */
     void sendBursts(int count) {
         for (int burst = 0; burst < count; burst++) {
-            var unused = sendBurst();
+            var _ = sendBurst();
             time.runFor(1);
         }
     }
@@ -210,7 +210,7 @@ final class PipelinedProducer {
         leaderEpoch = -1;
         clients.await(refresh());
         writeFor(100);
-        var unused = partition.records.roll();
+        var _ = partition.records.roll();
         writeFor(100);
         Node node = clients.cluster.leaderOf(partition.records.topic).running().orElseThrow();
         // The leader is far away, so that a batch for the next one can overtake.
@@ -225,7 +225,7 @@ final class PipelinedProducer {
     /** Each refresh races with the burst before it. */
     private void writeFor(int millis) {
         for (long end = time.millis() + millis; time.millis() < end; time.runFor(50)) {
-            var unused = refresh().onSuccess(refreshed -> sendBurst());
+            var _ = refresh().onSuccess(refreshed -> sendBurst());
             sendBurst();
         }
     }

@@ -182,7 +182,7 @@ final class ScriptedAttachedHealthTest {
                     copy.machines.forEach(Machine::start);
                     new Convergence(copy).await();
                     String former = copy.consensus.state().tiering().orElseThrow().owner();
-                    var unused =
+                    var _ =
                             copy.consensus
                                     .leader()
                                     .orElseThrow()
@@ -355,7 +355,7 @@ final class ScriptedAttachedHealthTest {
     }
 
     private static void propose(TieredScript tiered, MetadataCommand command) {
-        var unused = tiered.cluster.consensus.leader().orElseThrow().propose(command);
+        var _ = tiered.cluster.consensus.leader().orElseThrow().propose(command);
     }
 
     private static void lose(TieredScript tiered, int... segments) {

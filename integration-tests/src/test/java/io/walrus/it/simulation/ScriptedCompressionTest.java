@@ -60,7 +60,7 @@ final class ScriptedCompressionTest {
                     fillSegment(script);
                     Machine tight = script.cluster.machines.get(2);
                     tight.disk().leaveRoom(12 << 20);
-                    var unused = tight.running().orElseThrow().store().disk().check();
+                    var _ = tight.running().orElseThrow().store().disk().check();
                     time.runFor(1_000);
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     time.runFor(5_000);
@@ -82,7 +82,7 @@ final class ScriptedCompressionTest {
                     fillSegment(script);
                     Machine tight = script.cluster.machines.get(2);
                     tight.disk().leaveRoom(12 << 20);
-                    var unused = tight.running().orElseThrow().store().disk().check();
+                    var _ = tight.running().orElseThrow().store().disk().check();
                     time.runFor(1_000);
                     script.cluster.levels.upgrade(FeatureLevel.RECOVERY);
                     NodeHealthCheck other = script.cluster.serving().get(0).health();
@@ -116,7 +116,7 @@ final class ScriptedCompressionTest {
                     assertThat(script.cluster.machines).allMatch(one -> isPacked(script, one));
                     Machine damaged = script.cluster.machines.get(1);
                     StoredSegment segment = first(script);
-                    var unused = damaged.running().orElseThrow().store().replicas().drop(segment);
+                    var _ = damaged.running().orElseThrow().store().replicas().drop(segment);
                     assertThat(time.runUntil(() -> !isPacked(script, damaged), 1_000)).isTrue();
 
                     assertThat(script.read(damaged)).isEqualTo(EVENTS);
@@ -144,7 +144,7 @@ final class ScriptedCompressionTest {
                                             .refusePeers(refused, ErrorCode.STORAGE_FAILED));
                     Machine damaged = script.cluster.machines.get(1);
                     var replicas = damaged.running().orElseThrow().store().replicas();
-                    var unused = replicas.drop(first(script));
+                    var _ = replicas.drop(first(script));
                     assertThat(time.runUntil(() -> !isPacked(script, damaged), 1_000)).isTrue();
 
                     assertThat(script.read(damaged)).isEqualTo(EVENTS);

@@ -200,7 +200,7 @@ final class ScriptedKafkaCutOffTest {
                     KafkaLink link = broker.connect();
                     broker.cutOff();
 
-                    var unused = link.send(init, 4, InitProducerIdResponseData.class);
+                    var _ = link.send(init, 4, InitProducerIdResponseData.class);
                     // The link's own timeout is a little longer.
                     time.runFor(Node.RPC_MILLIS + 900);
 

@@ -149,7 +149,7 @@ final class ScriptedKafkaTest {
                     Reservation batches = occupy(node, Use.BATCHES, 0);
                     while (node.memory.budget(Use.BATCHES).waiting() < 1
                             && time.millis() < 60_000) {
-                        var unused = writer.sendUnnumbered();
+                        var _ = writer.sendUnnumbered();
                         time.runFor(50);
                     }
                     assertThat(node.memory.budget(Use.BATCHES).waiting()).isPositive();

@@ -85,7 +85,7 @@ final class ScriptedOwnershipTest {
                     for (Machine machine : tiered.cluster.machines) {
                         tiered.cluster.network.impairFrom(machine.id, new Network.Fault.Slow(10));
                     }
-                    var unused = script.clients.connect().send(new Command.Roll(Script.TOPIC));
+                    var _ = script.clients.connect().send(new Command.Roll(Script.TOPIC));
                     tiered.await(
                             "the proposal",
                             () -> raft.lastAppended().orElse(null) instanceof PublishUpload);

@@ -123,7 +123,7 @@ final class ScriptedRetentionTest {
 
                     for (Node node : script.cluster.serving()) {
                         var dated = new FirstAppendTime(RecordSink.Isolation.COMMITTED);
-                        var unused =
+                        var _ =
                                 node.store()
                                         .reads()
                                         .read(StoredSegment.of(topic(script), 1), 1, dated);

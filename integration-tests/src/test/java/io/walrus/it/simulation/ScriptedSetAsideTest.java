@@ -257,7 +257,7 @@ final class ScriptedSetAsideTest {
                     script.replicas()
                             .subList(1, 3)
                             .forEach(one -> script.cluster.network.cut(leader.id, one.id, true));
-                    var unused =
+                    var _ =
                             script.clients
                                     .connect(leader)
                                     .send(new Command.Put(TOPIC, Buffer.buffer("unacknowledged")));

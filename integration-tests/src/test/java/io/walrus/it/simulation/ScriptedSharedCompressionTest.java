@@ -43,7 +43,7 @@ final class ScriptedSharedCompressionTest {
     /** Less than a replica waits for another that has promised its blocks. */
     private static final int SOON_MILLIS = 8_000;
 
-    private enum Obstacle {
+    enum Obstacle {
         DOWN,
         DRAINED,
         DISK_FULL,
@@ -52,7 +52,7 @@ final class ScriptedSharedCompressionTest {
         REFUSES_BLOCKS
     }
 
-    private enum Interruption {
+    enum Interruption {
         SOURCE_DIES,
         POWER_CUT,
         SHUTDOWN
@@ -342,7 +342,7 @@ final class ScriptedSharedCompressionTest {
 
     private void fillDisk(Machine machine) {
         machine.disk().leaveRoom(12 << 20);
-        var unused = node(machine).store().disk().check();
+        var _ = node(machine).store().disk().check();
         time.runFor(1_000);
     }
 

@@ -210,7 +210,7 @@ final class ScriptedSickCoordinatorTest {
         for (int second = 0; second < RECOVERY_SECONDS; second++) {
             eachSecond.run();
             for (int append = 0; append < 4; append++) {
-                var unused =
+                var _ =
                         script.clients
                                 .connect(script.replicas().get(0))
                                 .send(new Command.Append(TOPIC, Buffer.buffer("load")));
@@ -287,7 +287,7 @@ final class ScriptedSickCoordinatorTest {
          * Like a consumer, it looks for another coordinator only after an error or a disconnect.
          */
         void heartbeat() {
-            var unused =
+            var _ =
                     ports.call(coordinator, heartbeat, 1, ConsumerGroupHeartbeatResponseData.class)
                             .expecting(reply -> reply.isEmpty() || reply.get().errorCode() != 0)
                             .compose(failed -> findCoordinator());

@@ -146,7 +146,7 @@ final class ScriptedStoreWatchTest {
                             topic.segment(topic.lastSegment().number() - 1).orElseThrow();
                     Node uploader = node(tiered, row.leaderNode());
 
-                    var unused =
+                    var _ =
                             tiered.cluster
                                     .consensus
                                     .leader()

@@ -172,7 +172,7 @@ final class ScriptedTieringStepsTest {
             time.afterMillis(
                     1_500,
                     () -> {
-                        var unused = member.send(command);
+                        var _ = member.send(command);
                     });
         }
         return fate == Fate.APPLIED ? member.send(command) : member.process.delay(1);

@@ -415,7 +415,7 @@ final class ScriptedTimeSearchTest {
         }
 
         private static Dated latestOf(List<Dated> records) {
-            Dated any = records.stream().max(Comparator.comparing(Dated::millis)).orElseThrow();
+            Dated any = records.stream().max(Comparator.comparingLong(Dated::millis)).orElseThrow();
             return firstOf(records, Math.max(0, any.millis()));
         }
 

@@ -185,7 +185,7 @@ final class ScriptedTopicConfigsTest {
                     var ports = new KafkaPorts(script.cluster);
                     time.runFor(500);
                     TopicMetadata topic = records.metadata();
-                    var unused =
+                    var _ =
                             script.cluster
                                     .consensus
                                     .leader()

@@ -56,7 +56,7 @@ final class ScriptedWaitsTest {
                             .isEqualTo(new Reply.Json("[" + last.partition() + "]"));
 
                     int beforeNext = requests(script);
-                    var unused = send(script, waitAny(0, WaitAny.PLACES_MAX));
+                    var _ = send(script, waitAny(0, WaitAny.PLACES_MAX));
                     time.runFor(500);
                     assertThat(requests(script)).as("watched places").isEqualTo(beforeNext);
                 });

@@ -410,7 +410,7 @@ final class ScriptedWriteFaultsTest {
             nodeOf(machine).store().replicas().sync();
         }
         if (script.replicas().contains(machine)) {
-            Future<Reply> unused =
+            Future<Reply> _ =
                     script.clients
                             .connect(machine)
                             .send(new Command.Append(TOPIC, Buffer.buffer("in flight")));

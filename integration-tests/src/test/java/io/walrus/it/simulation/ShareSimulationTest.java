@@ -109,7 +109,7 @@ final class ShareSimulationTest {
                     clients.await(append(clients));
                     finish(clients, consumer::poll);
                     group.delivered.clear();
-                    var unused =
+                    var _ =
                             clients.cluster
                                     .machine(leader)
                                     .running()

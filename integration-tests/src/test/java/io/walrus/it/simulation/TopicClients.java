@@ -134,15 +134,13 @@ final class TopicClients {
         return session.send(new Command.Get(topic))
                 .onSuccess(
                         reply -> {
-                            if (reply instanceof Reply.OkPayload entry) {
-                                call.delivered(entry.payload().toString());
-                            } else if (reply instanceof Reply.Err err
-                                    && err.code().mayHaveHappened()) {
-                                call.unknown(err.toString());
-                            } else if (reply instanceof Reply.Err err) {
-                                call.refused(err.toString());
-                            } else {
-                                call.empty();
+                            switch (reply) {
+                                case Reply.OkPayload entry ->
+                                        call.delivered(entry.payload().toString());
+                                case Reply.Err err when err.code().mayHaveHappened() ->
+                                        call.unknown(err.toString());
+                                case Reply.Err err -> call.refused(err.toString());
+                                default -> call.empty();
                             }
                         });
     }

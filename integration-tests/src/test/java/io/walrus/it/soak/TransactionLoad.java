@@ -85,7 +85,7 @@ final class TransactionLoad implements AutoCloseable {
                         new ProducerRecord<>(LATEST, "deleted-" + number, value),
                         new ProducerRecord<>(LATEST, "deleted-" + number, null))) {
             // The commit reports a failure of any record.
-            var unused = sender.send(record);
+            var _ = sender.send(record);
         }
         sender.flush();
         if (number % ABORTED_ONE_IN == 0) {

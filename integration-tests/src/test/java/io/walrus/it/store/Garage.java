@@ -14,20 +14,6 @@ import software.amazon.awssdk.services.s3.S3Client;
  * Runs one node of Garage. It has no update check, and it sends traces only to a configured sink.
  */
 final class Garage extends BucketServer {
-    private static final String CONFIGURATION =
-            """
-            metadata_dir = "%1$s/meta"
-            data_dir = "%1$s/data"
-            db_engine = "sqlite"
-            replication_factor = 1
-            rpc_bind_addr = "%2$s:%3$s"
-            rpc_public_addr = "%2$s:%3$s"
-            rpc_secret = "%4$s"
-
-            [s3_api]
-            api_bind_addr = "%2$s:%5$s"
-            s3_region = "%6$s"
-            """;
 
     private final String program;
 
@@ -52,7 +38,20 @@ final class Garage extends BucketServer {
     List<String> configure(String same) throws IOException {
         Files.writeString(
                 configuration(),
-                CONFIGURATION.formatted(dir(), HOST, FreePort.free(HOST), SECRET, port(), REGION));
+                """
+            metadata_dir = "%1$s/meta"
+            data_dir = "%1$s/data"
+            db_engine = "sqlite"
+            replication_factor = 1
+            rpc_bind_addr = "%2$s:%3$s"
+            rpc_public_addr = "%2$s:%3$s"
+            rpc_secret = "%4$s"
+
+            [s3_api]
+            api_bind_addr = "%2$s:%5$s"
+            s3_region = "%6$s"
+            """
+                        .formatted(dir(), HOST, FreePort.free(HOST), SECRET, port(), REGION));
         setup.addAll(
                 List.of(
                         "layout assign --zone here --capacity 1G NODE",

@@ -108,7 +108,7 @@ final class TypedProgram {
                         print(Event.FAULT, "the event loop is blocked in " + stack);
                     }
                 };
-        var unused =
+        var _ =
                 Executors.newSingleThreadScheduledExecutor()
                         .scheduleWithFixedDelay(check, 1, 1, TimeUnit.SECONDS);
     }

@@ -112,7 +112,7 @@ public final class ReadinessChecks {
         CompletionStage<Void> start() {
             waits.add(this);
             long deadline = vertx.setTimer(timeoutMillis, late -> timeOut());
-            var unused = ready.whenComplete((done, failure) -> end(deadline));
+            var _ = ready.whenComplete((done, failure) -> end(deadline));
             poll();
             return ready;
         }

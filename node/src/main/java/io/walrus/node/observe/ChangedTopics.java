@@ -37,6 +37,7 @@ public final class ChangedTopics {
      * one. Changes are reported a moment after they are visible; until then, all topics are
      * compared.
      */
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would visit every topic.
     public Collection<String> between(ClusterMetadata before, ClusterMetadata after) {
         if (before.topics() == after.topics()) {
             return Set.of();
@@ -45,6 +46,7 @@ public final class ChangedTopics {
         return known != null ? known : compare(before, after);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Comparing the contents would visit every topic.
     private synchronized @Nullable Set<String> take(ClusterMetadata after) {
         if (reported == null || reported.version() > after.version()) {
             return null;

@@ -11,13 +11,12 @@ public final class ReplyEntries {
 
     /** Returns an empty list if the reply has none. */
     public static List<Buffer> of(Reply reply) {
-        if (reply instanceof Reply.Batch batch) {
-            return batch.entries();
-        } else if (reply instanceof Reply.Entries entries) {
-            return entries.entries();
-        } else if (reply instanceof Reply.OkPayload one) {
-            return List.of(one.payload());
-        }
-        return reply instanceof Reply.Fetched one ? List.of(one.payload()) : List.of();
+        return switch (reply) {
+            case Reply.Batch batch -> batch.entries();
+            case Reply.Entries entries -> entries.entries();
+            case Reply.OkPayload one -> List.of(one.payload());
+            case Reply.Fetched one -> List.of(one.payload());
+            default -> List.of();
+        };
     }
 }

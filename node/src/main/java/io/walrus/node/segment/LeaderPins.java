@@ -216,7 +216,7 @@ public final class LeaderPins {
     private synchronized CompletionStage<Void> postponeMove(
             StoredTopic partition, Scheduler scheduler) {
         postponedIds.add(partition.id());
-        var unused = scheduler.delay(RETRY_MILLIS).thenRun(() -> allowMove(partition));
+        var _ = scheduler.delay(RETRY_MILLIS).thenRun(() -> allowMove(partition));
         return CompletableFuture.completedStage(null);
     }
 

@@ -52,7 +52,7 @@ public final class ConcurrencyLimit {
     private <T> CompletionStage<T> enqueue(Supplier<CompletionStage<T>> job) {
         var turn = new CompletableFuture<Void>();
         var result = new CompletableFuture<T>();
-        var unused =
+        var _ =
                 turn.thenCompose(started -> job.get())
                         .whenComplete(
                                 (value, failure) -> {

@@ -46,7 +46,7 @@ public final class SerialTask {
             int served = requests.get();
             CompletableFuture<?> running = start();
             if (!running.isDone()) {
-                var unused =
+                var _ =
                         running.whenComplete(
                                 (result, failure) -> {
                                     if (requests.addAndGet(-served) > 0) {

@@ -253,8 +253,7 @@ final class ClientCompressionTest {
                 new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             EVENTS.forEach(
                     event -> {
-                        var unused =
-                                producer.send(new ProducerRecord<>("relayed", event.toString()));
+                        var _ = producer.send(new ProducerRecord<>("relayed", event.toString()));
                     });
         }
         WalrusClient holder = nodes.node(leaderOf("relayed")).client();

@@ -298,7 +298,7 @@ class ClientPartitionsTest {
         await(app.group.acknowledge(taken.remove(0)));
         taken.addAll(await(app.group.take(new TakeOptions())));
         taken.addAll(await(app.group.take(new TakeOptions())));
-        taken.sort(Comparator.comparing(TakenEntry::partition));
+        taken.sort(Comparator.comparingInt(TakenEntry::partition));
         assertThat(await(app.group.extend(taken, 60_000))).isEmpty();
         await(app.group.acknowledge(taken.get(0)));
 

@@ -176,7 +176,9 @@ class ConsumersInVerticlesTest {
                             .onSuccess(
                                     topics ->
                                             contexts.add(
-                                                    Vertx.currentContext() == own ? own : null));
+                                                    own.equals(Vertx.currentContext())
+                                                            ? own
+                                                            : null));
                 };
 
         String id = app.deploy(model, () -> app.group.work(new GroupWorkerOptions(), handler));

@@ -183,7 +183,7 @@ final class TakeAnyTest {
         Awaitility.await().until(() -> proxy.take().contains("WITH parts=5 TAKEANY"));
 
         for (int partition = 0; partition < PARTITIONS; partition++) {
-            var unused = client.append(topic + "@" + partition, Buffer.buffer("job"));
+            var _ = client.append(topic + "@" + partition, Buffer.buffer("job"));
         }
 
         Awaitility.await().until(() -> handled.size() > PARTITIONS);

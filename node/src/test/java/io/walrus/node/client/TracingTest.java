@@ -485,7 +485,7 @@ class TracingTest {
         ContextInternal request = ContextInternal.current().unwrap().duplicate();
         ContextInternal previous = request.beginDispatch();
         try {
-            Scope unused = span.makeCurrent();
+            Scope _ = span.makeCurrent();
             return call.get();
         } finally {
             request.endDispatch(previous);

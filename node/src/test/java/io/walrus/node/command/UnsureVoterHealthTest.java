@@ -42,7 +42,7 @@ class UnsureVoterHealthTest {
             three.stopAtOnce(1);
             three.stopAtOnce(2);
             shortenRaftLog(2);
-            var unused = three.startAgainQuietly(2);
+            var _ = three.startAgainQuietly(2);
 
             for (int id : List.of(2, 3)) {
                 awaitExplanation(() -> health(three.node(id), ""));

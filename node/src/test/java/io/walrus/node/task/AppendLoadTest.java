@@ -92,7 +92,7 @@ final class AppendLoadTest {
         for (int step = 0; step < 10; step++) {
             appended.addAndGet(bytes / 10);
             scheduler.advance(100);
-            var unused = load.isIdle();
+            var _ = load.isIdle();
         }
     }
 }

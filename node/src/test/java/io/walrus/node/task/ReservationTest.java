@@ -77,7 +77,7 @@ final class ReservationTest {
     @Test
     void workReleasesItsMemoryWhetherItFailsOrThrows() {
         var work = new CompletableFuture<Void>();
-        var unused = holding(connection, 10).closeAfter(() -> work);
+        var _ = holding(connection, 10).closeAfter(() -> work);
         assertThatThrownBy(
                         () ->
                                 holding(connection, 20)

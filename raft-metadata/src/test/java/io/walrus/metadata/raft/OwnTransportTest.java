@@ -72,6 +72,7 @@ class OwnTransportTest {
 
         private Application() {}
 
+        @SuppressWarnings("ReferenceEquality") // These proxies claim to equal anything.
         public static void main(String[] arguments) {
             try (Members members = Members.of(2, Path.of(arguments[0]))) {
                 var service = new DefaultRaftClientService(new ReplicatorGroupImpl());

@@ -115,7 +115,7 @@ final class SickMemberTest {
         impair(sick, fault);
         if (fault == Fault.SLOW || fault == Fault.LOSSY || fault == Fault.SLOW_DISK) {
             // Raft tolerates these faults, so it is the node that asks for a handover.
-            var unused = sick.drain();
+            var _ = sick.drain();
             Members.await(sick.handOverLeadership());
         }
         awaitLeaderAmong(without(sick));

@@ -25,6 +25,7 @@ final class ReloadingView extends FileView {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // Only a reload replaces the source.
     boolean read(int position, int length) throws IOException {
         while (true) {
             try {

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -236,7 +237,7 @@ public final class SharedLog {
         indexedItems = 0;
         indexedTo = file.firstOffset();
         onNewFile.run();
-        return indexes;
+        return Collections.unmodifiableList(indexes);
     }
 
     private boolean isIndexDue(int moreItems) {

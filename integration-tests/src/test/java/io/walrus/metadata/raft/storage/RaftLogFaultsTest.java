@@ -45,7 +45,7 @@ final class RaftLogFaultsTest {
     private SimulatedRaftDisk process = new SimulatedRaftDisk(disk);
     private FileLogStorage log = new FileLogStorage(LOG, FILE_BYTES_MAX, process, failure -> {});
 
-    private enum Damage {
+    enum Damage {
         FLIPPED_BIT,
         OVERWRITTEN_BYTES,
         OVERWRITTEN_LENGTH,

@@ -149,7 +149,7 @@ final class TopicSearch {
     /** Takes the newest matches. A partition with matches left over continues at the first one. */
     private void merge(List<Found> found) {
         Comparator<Found> byTime =
-                Comparator.comparing(one -> one.newestFirst().getFirst().appendedMillis());
+                Comparator.comparingLong(one -> one.newestFirst().getFirst().appendedMillis());
         while (entries.size() < EntryScan.ENTRIES_MAX) {
             Optional<Found> newest =
                     found.stream().filter(one -> !one.newestFirst().isEmpty()).max(byTime);

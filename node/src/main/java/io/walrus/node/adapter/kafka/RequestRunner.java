@@ -150,7 +150,7 @@ final class RequestRunner {
                 () ->
                         start(frame, frame.memory(), holdsBack)
                                 .thenApply(result -> result.chargedTo(replies));
-        var unused = frame.memory().closeAfter(request).thenAccept(done);
+        var _ = frame.memory().closeAfter(request).thenAccept(done);
     }
 
     /**

@@ -290,22 +290,22 @@ public final class Previews implements VerbTable.Feature {
 
     private static List<MetadataCommand> commandsOf(
             ClusterMetadata view, TopicMetadata topic, Command change) {
-        if (change instanceof Command.Keep keep) {
-            return SettingsChange.keeping(view, topic, keep.rule().map(RetentionHandlers::rule));
-        } else if (change instanceof ConfigCommand config) {
-            return SettingsChange.editing(view, topic, config.settings());
-        } else if (change instanceof Command.KeepAll keep) {
-            return List.of(
-                    new SetRetention("", 0, Optional.of(RetentionHandlers.rule(keep.rule()))));
-        } else if (change instanceof Command.Replicas set) {
-            return List.of(new SetReplicas(topic.name(), topic.id(), set.replicas()));
-        } else if (change instanceof Command.Factor set) {
-            return List.of(new SetReplicas("", 0, set.replicas()));
-        } else if (change instanceof Command.Reads reads) {
-            return List.of(new SetReads(topic.name(), topic.id(), ReadRule.of(reads.rule())));
-        }
-        // New partitions are empty, and change nothing in the existing ones.
-        return List.of();
+        return switch (change) {
+            case Command.Keep keep ->
+                    SettingsChange.keeping(view, topic, keep.rule().map(RetentionHandlers::rule));
+            case ConfigCommand config -> SettingsChange.editing(view, topic, config.settings());
+            case Command.KeepAll keep ->
+                    List.of(
+                            new SetRetention(
+                                    "", 0, Optional.of(RetentionHandlers.rule(keep.rule()))));
+            case Command.Replicas set ->
+                    List.of(new SetReplicas(topic.name(), topic.id(), set.replicas()));
+            case Command.Factor set -> List.of(new SetReplicas("", 0, set.replicas()));
+            case Command.Reads reads ->
+                    List.of(new SetReads(topic.name(), topic.id(), ReadRule.of(reads.rule())));
+            // New partitions are empty, and change nothing in the existing ones.
+            default -> List.of();
+        };
     }
 
     private CompletionStage<Counts> countAll(

@@ -67,21 +67,23 @@ final class WholeTopicGroups {
     void answer(Command.OnTopic sent, Consumer<Reply> replies) {
         Answer answer = Answer.of(replies);
         Command command = sent.unpinned();
-        if (command instanceof GroupCommand.State) {
-            answer.completeWith(
-                    ReplyCodecs.GROUP,
-                    askAll(sent, ReplyCodecs.GROUP)
-                            .thenApply(each -> GroupReport.total(sent.topic(), each)));
-        } else if (command instanceof GroupCommand.Redrive) {
-            answer.completeWith(
-                    ReplyCodecs.REDRIVEN,
-                    askAll(sent, ReplyCodecs.REDRIVEN)
-                            .thenApply(counts -> counts.stream().reduce(0L, Long::sum)));
-        } else if (command instanceof GroupCommand.Names) {
-            answer.completeWith(ReplyCodecs.NAMES, pin(sent).thenCompose(this::names));
-        } else {
-            answer.completeWith(
-                    ReplyCodecs.DONE, askAll(sent, ReplyCodecs.VERBATIM).thenAccept(done -> {}));
+        switch (command) {
+            case GroupCommand.State _ ->
+                    answer.completeWith(
+                            ReplyCodecs.GROUP,
+                            askAll(sent, ReplyCodecs.GROUP)
+                                    .thenApply(each -> GroupReport.total(sent.topic(), each)));
+            case GroupCommand.Redrive _ ->
+                    answer.completeWith(
+                            ReplyCodecs.REDRIVEN,
+                            askAll(sent, ReplyCodecs.REDRIVEN)
+                                    .thenApply(counts -> counts.stream().reduce(0L, Long::sum)));
+            case GroupCommand.Names _ ->
+                    answer.completeWith(ReplyCodecs.NAMES, pin(sent).thenCompose(this::names));
+            default ->
+                    answer.completeWith(
+                            ReplyCodecs.DONE,
+                            askAll(sent, ReplyCodecs.VERBATIM).thenAccept(done -> {}));
         }
     }
 

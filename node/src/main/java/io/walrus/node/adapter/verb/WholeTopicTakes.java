@@ -224,7 +224,7 @@ public final class WholeTopicTakes {
                     if (!add(
                             new TakenPart(
                                     partition.partition(), partition.id(), queue.id(), entries))) {
-                        var unused = queues.giveBack(queue, GroupRequests.unhandled(entries), 0);
+                        var _ = queues.giveBack(queue, GroupRequests.unhandled(entries), 0);
                     }
                     wait.end();
                 }

@@ -142,7 +142,7 @@ public final class FormerLeader implements MaintainedPart {
         ClusterMetadata view = metadata.view();
         NodeMetadata node = view.nodes().get(leader);
         if (node != null && view.featureLevel() >= FeatureLevel.INTEGRITY) {
-            var unused = peers.pin(node, partition.name(), self, millis);
+            var _ = peers.pin(node, partition.name(), self, millis);
         }
     }
 

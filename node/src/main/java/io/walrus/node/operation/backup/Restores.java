@@ -253,27 +253,28 @@ public final class Restores implements MaintainedPart {
         String id = request.backup();
         RestoreStep step =
                 request.step() instanceof RestoreStep.Check check ? check.begin() : request.step();
-        if (step instanceof RestoreStep.Begin begin) {
-            ClusterSettings cluster = begin.cluster();
-            return new OperationsCommand.BeginRestore(
-                    id,
-                    cluster.version(),
-                    cluster.epochFloor(),
-                    cluster.replicas(),
-                    PartitionSnapshot.rule(cluster.retention()));
-        } else if (step instanceof RestoreStep.BeginTopics begin) {
-            return new RestoreCommand.BeginTopicRestore(id, begin.topics(), begin.partitions());
-        } else if (step instanceof RestoreStep.Stage stage) {
-            return new OperationsCommand.StagePartition(id, restored(stage.snapshot(), givesUp));
-        } else if (step instanceof RestoreStep.Attach attach) {
-            return new OperationsCommand.StagePartition(id, attached(attach));
-        } else if (step instanceof RestoreStep.Finish finish) {
-            return new OperationsCommand.FinishRestore(
-                    id, finish.partitions(), finish.lostSegments());
-        } else if (step instanceof RestoreStep.Abort) {
-            return new RestoreCommand.AbortRestore(id);
-        }
-        throw new IllegalStateException(step + " does not change the metadata");
+        return switch (step) {
+            case RestoreStep.Begin begin -> {
+                ClusterSettings cluster = begin.cluster();
+                yield new OperationsCommand.BeginRestore(
+                        id,
+                        cluster.version(),
+                        cluster.epochFloor(),
+                        cluster.replicas(),
+                        PartitionSnapshot.rule(cluster.retention()));
+            }
+            case RestoreStep.BeginTopics begin ->
+                    new RestoreCommand.BeginTopicRestore(id, begin.topics(), begin.partitions());
+            case RestoreStep.Stage stage ->
+                    new OperationsCommand.StagePartition(id, restored(stage.snapshot(), givesUp));
+            case RestoreStep.Attach attach ->
+                    new OperationsCommand.StagePartition(id, attached(attach));
+            case RestoreStep.Finish finish ->
+                    new OperationsCommand.FinishRestore(
+                            id, finish.partitions(), finish.lostSegments());
+            case RestoreStep.Abort _ -> new RestoreCommand.AbortRestore(id);
+            default -> throw new IllegalStateException(step + " does not change the metadata");
+        };
     }
 
     private TopicMetadata restored(SavedPartition saved, boolean givesUp) {
@@ -387,7 +388,7 @@ public final class Restores implements MaintainedPart {
 
     /** The sender continues where the replica with the fewest entries ends. */
     private static LoadReply combine(List<LoadReply> replicas) {
-        LoadReply shortest = Collections.min(replicas, Comparator.comparing(LoadReply::stored));
+        LoadReply shortest = Collections.min(replicas, Comparator.comparingLong(LoadReply::stored));
         return new LoadReply(
                 shortest.stored(),
                 replicas.stream().flatMap(replica -> replica.holders().stream()).toList(),

@@ -248,7 +248,7 @@ public final class StateLog {
         }
         var done = new CompletableFuture<Optional<AppendResult.Failed>>();
         latest = done;
-        var unused =
+        var _ =
                 earlier.thenAcceptBoth(
                         write(next, at).exceptionally(failure -> UNANSWERED),
                         (failure, own) ->

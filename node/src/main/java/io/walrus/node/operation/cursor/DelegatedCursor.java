@@ -40,6 +40,7 @@ final class DelegatedCursor {
     private final StateLog log;
 
     /** The commits that are being stored. Each is a request that its connection has counted. */
+    @SuppressWarnings("UndefinedEquals") // Each future is equal only to itself.
     private final Set<CompletableFuture<Optional<CursorPosition>>> writing = new LinkedHashSet<>();
 
     /** The requests that wait for the release, in the order in which they must be repeated. */

@@ -15,6 +15,7 @@ import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -138,7 +139,7 @@ public final class OffsetsEditor {
                                     nowMillis,
                                     -1));
         }
-        return records;
+        return Collections.unmodifiableList(records);
     }
 
     /** A coordinator of 0.3.0 would pass the mark on to consumers. */

@@ -118,7 +118,7 @@ public final class StoredOffsets implements Coordinator {
         if (!user.equals(Shares.EXEMPT) && state.creatorOf(group).equals(Shares.EXEMPT)) {
             List<KafkaGroupRecord> change = List.of(new KafkaGroupRecord.Creator(group, user));
             state.apply(change);
-            var unused = write(change);
+            var _ = write(change);
         }
     }
 

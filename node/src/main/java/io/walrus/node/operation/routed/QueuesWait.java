@@ -79,7 +79,7 @@ final class QueuesWait implements WorkQueues.Wait {
 
     private CompletionStage<List<Buffer>> inTurn(Source source, boolean isOneOfSeveral) {
         var result = new CompletableFuture<List<Buffer>>();
-        var unused =
+        var _ =
                 turns.run(
                         () -> {
                             Stages.relay(attempt(source), result);
@@ -122,7 +122,7 @@ final class QueuesWait implements WorkQueues.Wait {
 
     /** The queues that are already waiting for their turn may have entries too. */
     private void endAfterTurns() {
-        var unused =
+        var _ =
                 turns.run(
                         () -> {
                             end();

@@ -14,6 +14,7 @@ import io.walrus.text.ByteSize;
 import io.walrus.text.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -175,7 +176,7 @@ public record EndedGuarantee(Kind kind, String message) {
                                             time(next.tombstoneMillis()),
                                             time(old.tombstoneMillis()))));
         }
-        return ended;
+        return Collections.unmodifiableList(ended);
     }
 
     private static EndedGuarantee ofReplicas(String topic, int old, int next) {
@@ -228,7 +229,7 @@ public record EndedGuarantee(Kind kind, String message) {
                             "%s is compacted, and loses every key whose latest record is trimmed"
                                     .formatted(topic)));
         }
-        return ended;
+        return Collections.unmodifiableList(ended);
     }
 
     /** Returns what ends when a group is moved past this many entries. */

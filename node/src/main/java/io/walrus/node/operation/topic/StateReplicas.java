@@ -171,7 +171,7 @@ public final class StateReplicas {
     /** Catches up first, since an old view could lower a number that has just been raised. */
     private void correct(Rule rule) {
         isProposing.set(true);
-        var unused =
+        var _ =
                 metadata.catchUp()
                         .thenApply(
                                 isCurrent ->

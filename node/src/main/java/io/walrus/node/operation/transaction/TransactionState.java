@@ -123,26 +123,22 @@ final class TransactionState implements StateMachine.Replay<TransactionState> {
     }
 
     void apply(TransactionRecord change) {
-        if (change instanceof Holder holder) {
-            holders.put(holder);
-        } else if (change instanceof Forgotten forgotten) {
-            holders.remove(forgotten.id());
-        } else if (change instanceof Begun begun) {
-            begin(new Unfinished(begun));
-        } else if (change instanceof Joined joined) {
-            join(find(joined.number()).orElseThrow(), joined);
-        } else if (change instanceof Decided decided) {
-            find(decided.number()).orElseThrow().state =
-                    decided.commits() ? State.COMMITTING : State.ABORTING;
-        } else if (change instanceof Finished finished) {
-            find(finished.number()).ifPresent(this::remove);
-        } else if (change instanceof TransactionRecord.NumberUsed used) {
-            lastNumber = Math.max(lastNumber, used.number());
-        } else {
-            var end = (SnapshotEnd) change;
-            lastNumber = Math.max(lastNumber, end.lastNumber());
-            sinceMillis = end.sinceMillis();
-            isComplete = true;
+        switch (change) {
+            case Holder holder -> holders.put(holder);
+            case Forgotten forgotten -> holders.remove(forgotten.id());
+            case Begun begun -> begin(new Unfinished(begun));
+            case Joined joined -> join(find(joined.number()).orElseThrow(), joined);
+            case Decided decided ->
+                    find(decided.number()).orElseThrow().state =
+                            decided.commits() ? State.COMMITTING : State.ABORTING;
+            case Finished finished -> find(finished.number()).ifPresent(this::remove);
+            case TransactionRecord.NumberUsed used ->
+                    lastNumber = Math.max(lastNumber, used.number());
+            case SnapshotEnd end -> {
+                lastNumber = Math.max(lastNumber, end.lastNumber());
+                sinceMillis = end.sinceMillis();
+                isComplete = true;
+            }
         }
     }
 

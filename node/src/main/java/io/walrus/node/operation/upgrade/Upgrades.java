@@ -105,7 +105,7 @@ public final class Upgrades {
     }
 
     private static void retry(MetadataService metadata, Scheduler scheduler, FailureLog failures) {
-        var unused =
+        var _ =
                 require(metadata, FeatureLevel.OPERATIONS)
                         .thenAccept(
                                 outcome -> {
@@ -199,7 +199,7 @@ public final class Upgrades {
                 }
                 isRequested = true;
             }
-            var unused = require(metadata, level).thenAccept(this::answered);
+            var _ = require(metadata, level).thenAccept(this::answered);
         }
 
         /** After any other failure, the requests ask again when their queue next checks them. */

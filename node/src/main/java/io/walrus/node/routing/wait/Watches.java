@@ -234,7 +234,7 @@ public final class Watches {
                                     scheduler
                                             .delay(hasFailed ? PAUSE_MILLIS : 0)
                                             .thenRun(() -> signal(Target.of(item), next)));
-            var unused = next.cancelled.thenRun(cancel);
+            var _ = next.cancelled.thenRun(cancel);
         }
 
         private void signal(Target target, Served ended) {

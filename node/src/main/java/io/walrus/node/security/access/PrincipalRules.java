@@ -64,7 +64,7 @@ public final class PrincipalRules {
         try {
             var rule = new Rule(Pattern.compile(pattern), replacement, letterCase);
             // The empty alternative always matches, so this checks the replacement's groups.
-            var unused = "".replaceFirst("|" + pattern, replacement);
+            var _ = "".replaceFirst("|" + pattern, replacement);
             return rule;
         } catch (IllegalArgumentException | IndexOutOfBoundsException invalid) {
             throw new IllegalArgumentException(

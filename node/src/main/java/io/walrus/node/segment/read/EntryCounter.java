@@ -133,7 +133,7 @@ public final class EntryCounter {
         }
 
         void enqueue() {
-            var unused =
+            var _ =
                     ColdReadException.retrying(
                                     Requester.of(() -> true, this::awaitStore),
                                     () -> steps.run(this::step))

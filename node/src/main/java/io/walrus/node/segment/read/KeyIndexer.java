@@ -88,7 +88,7 @@ final class KeyIndexer extends JobRunner {
                 && metadata.view().featureLevel() >= FeatureLevel.INTEGRITY
                 && loads.merge(topic.id(), 1, Integer::sum) >= LOADS_MIN
                 && loads.remove(topic.id()) != null) {
-            var unused =
+            var _ =
                     metadata.propose(
                             new KeepKeyIndex(topic.name(), topic.id(), topic.keys().indexDrops()));
         }

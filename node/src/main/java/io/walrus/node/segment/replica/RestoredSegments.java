@@ -33,7 +33,7 @@ public final class RestoredSegments {
                 (segment, load) -> {
                     if (unfinished.remove(segment, load)) {
                         // If this fails, the next start deletes the stream.
-                        var unused =
+                        var _ =
                                 segments.onWorker(
                                         () -> {
                                             load.startOver();

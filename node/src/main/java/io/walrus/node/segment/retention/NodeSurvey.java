@@ -20,6 +20,7 @@ import io.walrus.report.MetricsReport.Host;
 import io.walrus.report.ReportJson;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +157,7 @@ public final class NodeSurvey {
                 }
             }
         }
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     private boolean isDamagedOnAll(List<Integer> nodes, String label) {
@@ -258,7 +259,7 @@ public final class NodeSurvey {
     /** One measurement at a time, since a disk that hangs would block a worker for each. */
     private void measureDisk() {
         if (isMeasurementDue() && isMeasuring.compareAndSet(false, true)) {
-            var unused =
+            var _ =
                     store.onWorker(() -> ownDisk.get().withSaved(store.savedBytes(metadata.view())))
                             .thenAccept(disk -> disks.put(self, disk))
                             .whenComplete((before, failure) -> isMeasuring.set(false));

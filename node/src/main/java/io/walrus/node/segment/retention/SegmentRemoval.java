@@ -63,7 +63,7 @@ public final class SegmentRemoval {
                         .orElse(removal);
         var tried = new CompletableFuture<Boolean>();
         Runnable cancel = scheduler.scheduleTimeout(PATIENCE_MILLIS, () -> tried.complete(false));
-        var unused =
+        var _ =
                 producers
                         .saveBefore(topic, before)
                         .whenComplete((saved, failure) -> tried.complete(true));

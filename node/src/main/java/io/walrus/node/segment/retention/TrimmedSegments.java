@@ -106,7 +106,7 @@ final class TrimmedSegments {
                         known -> {
                             if (known.getOrDefault(last.number(), SegmentSize.EMPTY).entries()
                                     == start.offset()) {
-                                var unused =
+                                var _ =
                                         rollover.start(StoredSegment.of(topic, last.number()))
                                                 .thenRun(freeLater);
                             }

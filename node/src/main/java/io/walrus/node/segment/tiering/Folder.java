@@ -287,7 +287,7 @@ final class Folder extends JobRunner implements UploadedSegments {
                                 last,
                                 bytes,
                                 key -> publication.apply(Fold.of(topic, run, key, bytes.length)));
-        return node.call(unused -> Manifest.of(topic, run, folded).encode())
+        return node.call(_ -> Manifest.of(topic, run, folded).encode())
                 .thenCompose(put)
                 .thenAccept(
                         isPublished -> {

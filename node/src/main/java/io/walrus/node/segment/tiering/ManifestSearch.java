@@ -193,7 +193,7 @@ public final class ManifestSearch {
         var owners = new ArrayList<>(tiering.orElseThrow().formerOwners());
         owners.add(tiering.orElseThrow().owner());
         Collections.reverse(owners);
-        return owners;
+        return Collections.unmodifiableList(owners);
     }
 
     /**

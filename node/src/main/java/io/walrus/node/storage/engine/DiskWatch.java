@@ -123,7 +123,7 @@ public final class DiskWatch {
             probe = mine;
         }
         ticker.request();
-        var unused =
+        var _ =
                 CompletableFuture.completedStage(bytesToWrite())
                         .thenCompose(log::apply)
                         .whenComplete(
@@ -184,7 +184,7 @@ public final class DiskWatch {
         }
         publish();
         if (!isWaiting && (hasWritten.get() || wasRefused || fault.isPresent())) {
-            var unused = check();
+            var _ = check();
         }
         return isWaiting;
     }

@@ -36,7 +36,7 @@ public final class HeldStreams {
      */
     public static long appendTogether(Wal wal, String stream, List<ByteBuffer> entries) {
         for (ByteBuffer entry : entries.subList(0, entries.size() - 1)) {
-            var unused = wal.appendAsync(stream, entry);
+            var _ = wal.appendAsync(stream, entry);
         }
         return wal.append(stream, entries.get(entries.size() - 1));
     }

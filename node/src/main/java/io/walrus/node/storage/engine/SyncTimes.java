@@ -90,7 +90,7 @@ public final class SyncTimes {
             }
             isProbing = true;
         }
-        var unused =
+        var _ =
                 CompletableFuture.completedStage(log)
                         .thenCompose(Supplier::get)
                         .whenComplete((took, failure) -> probed(took));

@@ -120,7 +120,7 @@ final class RunStore {
     void visit(KeyRun run, long posting, Predicate<Postings> visitor) {
         RunPages pages = run.pages;
         if (pages == null) {
-            var unused = visitor.test(page(run, 0));
+            var _ = visitor.test(page(run, 0));
             return;
         }
         HashFilter filter = cache.find(run, HashFilter.class, 0);

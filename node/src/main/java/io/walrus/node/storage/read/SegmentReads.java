@@ -143,6 +143,7 @@ public final class SegmentReads implements CopyReads {
                 .thenCompose(Function.identity());
     }
 
+    @SuppressWarnings("ReferenceEquality") // Only that very sink is being completed.
     private Executor workerFor(RecordSink sink) {
         if (!sink.staysOnWorker()) {
             return workers;

@@ -271,7 +271,7 @@ public final class SegmentWriters {
     public void stopWriting(StoredSegment segment) {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
-            var unused = writer.stop();
+            var _ = writer.stop();
         }
     }
 
@@ -294,7 +294,7 @@ public final class SegmentWriters {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
             writer.sealedAt(count);
-            var unused = writer.stop().thenRun(() -> writers.remove(segment, writer));
+            var _ = writer.stop().thenRun(() -> writers.remove(segment, writer));
         }
     }
 

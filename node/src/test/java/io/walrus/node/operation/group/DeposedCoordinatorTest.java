@@ -126,7 +126,7 @@ class DeposedCoordinatorTest {
         group.put("a");
         var giveBack = new GroupCommand.GiveBack("t", "g", 0, group.take(1));
         group.slowTopic = group.ownName();
-        var unused = group.send(giveBack);
+        var _ = group.send(giveBack);
         var logger = (Logger) LoggerFactory.getLogger(FailureLog.class);
         var events = new ListAppender<ILoggingEvent>();
         events.start();

@@ -139,7 +139,7 @@ final class OneBadJobTest {
             }
             var take = new GroupCommand.Take(partition, "g", room, 1 << 20, HOLD_MILLIS, 0);
             asked += room;
-            var unused =
+            var _ =
                     group.send(new GroupCommand.TakeRecords(take))
                             .thenAccept(reply -> onReply(partition, room, reply));
         }

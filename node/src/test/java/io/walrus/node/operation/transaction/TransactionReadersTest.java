@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(30)
 @Tag("slow")
 final class TransactionReadersTest {
-    private enum Tail {
+    enum Tail {
         MARKER,
         ABORTED,
         OPEN,

@@ -51,7 +51,7 @@ class UpgradesTest {
                 .isCompletedWithValueMatching(Upgrades::lacksLevel);
         assertThat(metadata.proposals).isZero();
 
-        var unused = Upgrades.propose(guarded, TRAITS);
+        var _ = Upgrades.propose(guarded, TRAITS);
         assertThat(metadata.proposed).isEqualTo(TRAITS);
     }
 
@@ -61,7 +61,7 @@ class UpgradesTest {
                 metadata.view
                         .apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.RECOVERY))
                         .next();
-        var unused = Upgrades.propose(guarded, ABORT);
+        var _ = Upgrades.propose(guarded, ABORT);
         assertThat(metadata.proposed).isEqualTo(ABORT);
     }
 

@@ -91,14 +91,14 @@ final class StoreEvidenceTest {
         nodes.requests.clear();
 
         for (int i = 0; i < 3; i++) {
-            var unused = remote.call(RemoteStore.Lane.READS, store -> store.read("/old#" + key));
+            var _ = remote.call(RemoteStore.Lane.READS, store -> store.read("/old#" + key));
         }
         nodes.runFor(100);
         assertThat(nodes.requests).hasSize(1);
         assertThat(remote.attached().problems()).containsOnlyKeys("/old");
         assertThat(remote.problem()).isEmpty();
 
-        var unused = remote.probeAttached("/old#own");
+        var _ = remote.probeAttached("/old#own");
         nodes.runFor(100);
         assertThat(remote.attached().problems()).isEmpty();
     }

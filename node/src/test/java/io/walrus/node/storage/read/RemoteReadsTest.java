@@ -135,7 +135,7 @@ final class RemoteReadsTest {
             long millis = 0;
             for (String value : List.of("a", "aborted", "aborted later", "b later", "c")) {
                 producer.beginTransaction();
-                var unused = producer.send(new ProducerRecord<>(TOPIC, 0, ++millis, null, value));
+                var _ = producer.send(new ProducerRecord<>(TOPIC, 0, ++millis, null, value));
                 producer.flush();
                 if (value.endsWith("later")) {
                     node.roll(TOPIC);
@@ -192,7 +192,7 @@ final class RemoteReadsTest {
             producer.initTransactions();
             producer.beginTransaction();
             for (int i = 0; i < 5 * ENTRIES_PER_MEBIBYTE; i++) {
-                var unused =
+                var _ =
                         producer.send(
                                 new ProducerRecord<>(
                                         TOPIC,
@@ -333,7 +333,7 @@ final class RemoteReadsTest {
             var clockNanos = new AtomicLong();
             remote.watch(() -> clockNanos.addAndGet(Duration.ofMinutes(1).toNanos()), () -> {});
             String key = node.topic(TOPIC).firstSegment().remote().orElseThrow().key();
-            var unused = remote.call(RemoteStore.Lane.BACKGROUND, store -> store.read(key, 0, 1));
+            var _ = remote.call(RemoteStore.Lane.BACKGROUND, store -> store.read(key, 0, 1));
             Awaitility.await().until(() -> node.requests.get() == 1);
 
             short error = node.fetch(0, TOPIC).get(0).errorCode();

@@ -116,7 +116,7 @@ public final class Voters {
 
     private void start(String what, Supplier<CompletableFuture<Status>> change) {
         LOG.log(System.Logger.Level.INFO, "Changing the Raft members to {0}", what);
-        var unused =
+        var _ =
                 exclusively(change)
                         .whenCompleteAsync(
                                 (status, failure) -> {
@@ -202,7 +202,7 @@ public final class Voters {
                 NUDGE_MILLIS,
                 () -> {
                     if (!added.isDone()) {
-                        var unused = propose.apply(new MetadataCommand.Barrier());
+                        var _ = propose.apply(new MetadataCommand.Barrier());
                         nudgeUntil(added);
                     }
                 });

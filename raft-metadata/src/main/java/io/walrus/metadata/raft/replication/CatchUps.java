@@ -73,7 +73,7 @@ public final class CatchUps {
         var attempt = new CompletableFuture<Boolean>();
         raftNode.awaitNewest(attempt::complete);
         executor.later(ATTEMPT_MILLIS, () -> attempt.complete(false));
-        var unused =
+        var _ =
                 attempt.thenAccept(
                         isReached -> {
                             if (isReached) {

@@ -129,7 +129,7 @@ public final class LogReports {
             return;
         }
         var request = new LogReportRequest(raftNode.isUnsure() ? raftNode.term() : 0);
-        var unused =
+        var _ =
                 port.callMember(
                                 new Callee(member, FeatureLevel.INTEGRITY),
                                 PortNames.LOG_REPORT,

@@ -96,7 +96,7 @@ public final class CommitNotices {
                             .setCommittedIndex(notice.index())
                             .build()
                             .toByteArray();
-            var unused =
+            var _ =
                     port.callMember(
                                     notice.to().raftName,
                                     AppendEntriesRequest.class.getName(),

@@ -63,6 +63,6 @@ final class PortLoop {
 
     /** Ends the thread once it has run out of work. */
     void close() {
-        var unused = group.shutdownGracefully(QUIET_MILLIS, STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        var _ = group.shutdownGracefully(QUIET_MILLIS, STOP_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 }

@@ -212,7 +212,7 @@ final class ConfigApis {
         if (!zone.isEmpty()) {
             values.add(fixed("broker.rack", STRING, zone));
         }
-        return values;
+        return Collections.unmodifiableList(values);
     }
 
     private static ConfigValue fixed(String name, ConfigDef.Type type, Object value) {

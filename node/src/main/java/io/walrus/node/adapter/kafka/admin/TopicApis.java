@@ -114,7 +114,7 @@ final class TopicApis {
                         ? assignment.partitions().get(0).size()
                         : replicasOf(view, topic.replicationFactor());
         Map<String, String> settings = configs.checked(settingsOf(topic));
-        var unused = TopicConfigs.valid(() -> SettingsChange.ofNewTopic(settings));
+        var _ = TopicConfigs.valid(() -> SettingsChange.ofNewTopic(settings));
         var retention =
                 TopicConfigs.ruleFor(settings, Map.of(), Optional.empty(), view.retention());
         int actualReplicas = view.replicasOf(replicas);

@@ -226,27 +226,24 @@ final class TopicConfigs {
      */
     private void applied(TopicOption option, Object byDefault, String documentation) {
         String name = option.key();
-        TopicOption.Values values = option.accepted();
-        if (values instanceof TopicOption.Millis millis) {
-            applied(name, LONG, byDefault, atLeast(millis.min()), documentation);
-        } else if (values instanceof TopicOption.Count count) {
-            applied(name, INT, byDefault, atLeast(count.min()), documentation);
-        } else if (values instanceof TopicOption.Limit) {
-            applied(name, LONG, byDefault, atLeast(TopicOption.Limit.UNSET), documentation);
-        } else if (values instanceof TopicOption.Ratio) {
-            applied(name, DOUBLE, byDefault, between(0, 1), documentation);
-        } else if (values instanceof TopicOption.Flag) {
-            applied(name, BOOLEAN, byDefault, ANY, documentation);
-        } else if (values instanceof TopicOption.OneOf one) {
-            applied(
-                    name,
-                    STRING,
-                    byDefault,
-                    ValidString.in(one.words().toArray(String[]::new)),
-                    documentation);
-        } else {
-            String[] words = ((TopicOption.AnyOf) values).words().toArray(String[]::new);
-            applied(name, LIST, byDefault, ValidList.in(words), documentation);
+        switch (option.accepted()) {
+            case TopicOption.Millis millis ->
+                    applied(name, LONG, byDefault, atLeast(millis.min()), documentation);
+            case TopicOption.Count count ->
+                    applied(name, INT, byDefault, atLeast(count.min()), documentation);
+            case TopicOption.Limit _ ->
+                    applied(name, LONG, byDefault, atLeast(TopicOption.Limit.UNSET), documentation);
+            case TopicOption.Ratio _ ->
+                    applied(name, DOUBLE, byDefault, between(0, 1), documentation);
+            case TopicOption.Flag _ -> applied(name, BOOLEAN, byDefault, ANY, documentation);
+            case TopicOption.OneOf one -> {
+                String[] words = one.words().toArray(String[]::new);
+                applied(name, STRING, byDefault, ValidString.in(words), documentation);
+            }
+            case TopicOption.AnyOf any -> {
+                String[] words = any.words().toArray(String[]::new);
+                applied(name, LIST, byDefault, ValidList.in(words), documentation);
+            }
         }
     }
 

@@ -150,7 +150,7 @@ final class FetchReads {
         }
         Ahead ahead = prepared.get(start);
         if (ahead != null && depth < REPLIES_AHEAD) {
-            var unused =
+            var _ =
                     ahead.nextOffset.thenAccept(
                             next -> readAhead(range, next, depth + 1, ahead.handedOver));
         }
@@ -182,7 +182,7 @@ final class FetchReads {
     private void discard(Start start) {
         Ahead unclaimed = prepared.remove(start);
         if (unclaimed != null) {
-            var unused = release(unclaimed).thenAccept(FetchedRecords::release);
+            var _ = release(unclaimed).thenAccept(FetchedRecords::release);
         }
     }
 

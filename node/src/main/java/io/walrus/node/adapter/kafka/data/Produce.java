@@ -117,7 +117,7 @@ final class Produce {
         }
         if (isTooEarlyForTransaction() || unstarted.stream().anyMatch(this::needsCurrentView)) {
             request.holdsBack().accept(true);
-            var unused = new PartitionReads(services, request).catchUp().thenRun(this::startLate);
+            var _ = new PartitionReads(services, request).catchUp().thenRun(this::startLate);
         } else {
             startAppends();
         }
@@ -193,7 +193,7 @@ final class Produce {
             return true;
         }
         request.holdsBack().accept(true);
-        var unused =
+        var _ =
                 request.awaitMemory(memory.budget(NodeMemory.Use.BATCHES), batch.memoryBytes())
                         .thenAccept(granted -> resume(next, batch, granted));
         return false;

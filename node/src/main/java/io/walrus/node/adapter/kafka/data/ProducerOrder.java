@@ -80,7 +80,7 @@ final class ProducerOrder {
         if (connection == null) {
             connection = new Connection(request.backlog(), request.eventLoop());
             connections.put(request.backlog(), connection);
-            var unused = request.backlog().ended().thenRun(connection::end);
+            var _ = request.backlog().ended().thenRun(connection::end);
         }
         return connection.inOrder(partition, append);
     }

@@ -82,7 +82,7 @@ final class ShareAcknowledgements {
         }
         Holding removed;
         try {
-            var unused =
+            var _ =
                     new Partitions(services, request)
                             .find(key.topicId(), key.index(), request.rights()::mayRead);
             check(ranges);

@@ -396,7 +396,7 @@ final class ShareFetch {
 
     private void giveBack(Source source, List<Receipt> unsent, int delayMillis) {
         if (!unsent.isEmpty()) {
-            var unused = queues.giveBack(source.queue(), unsent, delayMillis);
+            var _ = queues.giveBack(source.queue(), unsent, delayMillis);
         }
     }
 

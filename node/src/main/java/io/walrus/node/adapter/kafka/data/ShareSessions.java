@@ -182,7 +182,7 @@ final class ShareSessions {
         try {
             added.forEach(open.session::add);
         } catch (ShareSessionLimitReachedException full) {
-            var unused = close(id, open);
+            var _ = close(id, open);
             throw full;
         }
         for (var topic : forgotten) {
@@ -300,7 +300,7 @@ final class ShareSessions {
             open.session.begin(epoch);
         }
         if (services.scheduler().nanoTime() - open.askedNanos >= SETTINGS_NANOS) {
-            var unused = readSettings(open);
+            var _ = readSettings(open);
         }
         return open;
     }
@@ -342,7 +342,7 @@ final class ShareSessions {
         sessions.forEach(
                 (id, open) -> {
                     if (!open.connection.isConnected()) {
-                        var unused = close(id, open);
+                        var _ = close(id, open);
                     }
                 });
         return !sessions.isEmpty();

@@ -3,6 +3,7 @@ package io.walrus.node.adapter.kafka.group;
 import io.walrus.node.operation.kafkagroup.KafkaGroup;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -102,7 +103,7 @@ final class GroupDescriptions {
                                     byTopic.computeIfAbsent(
                                                     partition.topic(), topic -> new ArrayList<>())
                                             .add(partition.partition()));
-            return byTopic;
+            return Collections.unmodifiableMap(byTopic);
         } catch (RuntimeException malformed) {
             return Map.of();
         }

@@ -83,7 +83,7 @@ final class ShareHeartbeats {
         ConsumerHeartbeats.require(
                 data.memberEpoch() != 0 || (topics != null && !topics.isEmpty()),
                 "a joining member must send topic names");
-        var unused = ShareSettings.checkedGroup(data.groupId());
+        var _ = ShareSettings.checkedGroup(data.groupId());
     }
 
     private CompletionStage<ShareGroupHeartbeatResponseData> heartbeat(

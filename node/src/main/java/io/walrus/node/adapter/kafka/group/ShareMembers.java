@@ -131,7 +131,7 @@ final class ShareMembers {
         member.subscription.complete(null);
         member.subscription = new CompletableFuture<>();
         member.topics = topics;
-        var unused =
+        var _ =
                 memory.reserve(
                         group, bytes, subscriptions.during(group, topics, member.subscription));
         memory.measure();

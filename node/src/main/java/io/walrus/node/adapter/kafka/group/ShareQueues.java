@@ -327,8 +327,7 @@ final class ShareQueues {
                 CompletableFuture.completedStage(partitions)
                         .thenAccept(this::requireRightToDelete)
                         .thenCompose(allowed -> requireUnused.get())
-                        .thenCompose(
-                                unused -> firstPartitionsFirst(partitions, this::deleteQueue)));
+                        .thenCompose(_ -> firstPartitionsFirst(partitions, this::deleteQueue)));
     }
 
     private void requireRightToDelete(List<TopicMetadata> partitions) {

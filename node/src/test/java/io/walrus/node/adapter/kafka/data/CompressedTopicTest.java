@@ -42,7 +42,7 @@ final class CompressedTopicTest {
             for (int i = 0; i < RECORDS_PER_SEGMENT; i++) {
                 int offset = segment * RECORDS_PER_SEGMENT + i;
                 long time = offset == 1_100 || offset == 1_300 ? 9_000 : 2L * offset;
-                var unused = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
+                var _ = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
             }
             producer.flush();
             await(CLUSTER.walrus().send(new Command.Roll(topic)));
@@ -117,7 +117,7 @@ final class CompressedTopicTest {
         for (long time = 100; time <= 300; time += 100) {
             producer.beginTransaction();
             for (int i = 0; i < 199; i++) {
-                var unused = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
+                var _ = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
             }
             producer.commitTransaction();
         }

@@ -113,7 +113,7 @@ final class DataApisTest {
         String topic = create("times");
         var producer = CLUSTER.producer("batch.size", 300);
         for (int n = 0; n < 160; n++) {
-            var unused =
+            var _ =
                     producer.send(
                             new ProducerRecord<>(
                                     topic, 0, n == 120 ? 9_000L : 1_000L + n, "k", "v"));

@@ -90,7 +90,7 @@ final class ShareSessionTest {
 
     @Test
     void stuckMovePausesDeliveriesForALimitedTime() {
-        var unused = pins.moveWhenIdle(QUEUE.partition(), scheduler, CompletableFuture::new);
+        var _ = pins.moveWhenIdle(QUEUE.partition(), scheduler, CompletableFuture::new);
         assertThat(session.reserve(KEY, 1, 100, scheduler.nanoTime())).isZero();
 
         scheduler.advance(15_000);

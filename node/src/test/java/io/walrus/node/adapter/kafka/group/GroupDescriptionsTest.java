@@ -51,7 +51,7 @@ final class GroupDescriptionsTest {
     void rebalancingGroupKeepsItsTopics() {
         JoinGroupResponseData first = joinAndSync(ORDERS_1);
 
-        var unused = broker.send(broker.members::join, joinRequest(), 3);
+        var _ = broker.send(broker.members::join, joinRequest(), 3);
 
         assertThat(broker.heartbeat(first)).isEqualTo(Errors.REBALANCE_IN_PROGRESS);
         assertThat(group().state()).isEqualTo("PreparingRebalance");

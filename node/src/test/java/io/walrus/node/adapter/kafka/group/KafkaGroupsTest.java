@@ -104,7 +104,7 @@ final class KafkaGroupsTest {
         create("wide", partitions);
         var producer = CLUSTER.producer("linger.ms", 60_000);
         for (int partition = 0; partition < partitions; partition++) {
-            var unused = producer.send(new ProducerRecord<>("wide", partition, null, "a"));
+            var _ = producer.send(new ProducerRecord<>("wide", partition, null, "a"));
         }
         producer.flush();
         var consumer = subscribe("wide", "classic");

@@ -88,7 +88,7 @@ final class ShareGroupsTest {
                             "key " + i,
                             "value " + i);
             record.headers().add("n", new byte[] {(byte) i});
-            var unused = producer.send(record);
+            var _ = producer.send(record);
         }
         producer.flush();
         until(() -> received.size() >= 300 && lagOf("mail") == 0, received, first, second);
