@@ -277,7 +277,7 @@
         <rocksdb.version>11.14.0</rocksdb.version>
         <chronicle-queue.version>2026.4</chronicle-queue.version>
         <artemis.version>2.58.0</artemis.version>
-        <jnats.version>2.27.0</jnats.version>
+        <jnats.version>2.26.4</jnats.version>
       </properties>
       <dependencies>
         <dependency>

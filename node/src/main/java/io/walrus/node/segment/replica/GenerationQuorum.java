@@ -164,7 +164,7 @@ final class GenerationQuorum {
                             ? self.node()
                             : best.get(Math.floorMod(turn, best.size()));
             chosen.add(next);
-            left.remove(/* element= */ next);
+            left.remove(/* element */ next);
         }
     }
 

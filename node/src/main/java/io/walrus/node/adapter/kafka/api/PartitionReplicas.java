@@ -32,7 +32,7 @@ public record PartitionReplicas(List<Integer> all, List<Integer> inSync, List<In
         // The leader is first, and stays. Of the others, those that are out of sync go first.
         for (int i = all.size() - 1; i > 0 && all.size() > wanted; i--) {
             if (!inSync.contains(all.get(i))) {
-                all.remove(/* index= */ i);
+                all.remove(/* index */ i);
             }
         }
         if (all.size() < wanted) {
