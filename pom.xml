@@ -104,8 +104,8 @@
     <!-- The frameworks on which the step "spring" of .ci/deep runs the manual's programs. -->
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-boot-4.version>4.2.1</spring-boot-4.version>
-    <quarkus.version>3.40.2</quarkus.version>
-    <vertx-4.version>4.5.38</vertx-4.version>
+    <quarkus.version>3.33.2</quarkus.version>
+    <vertx-4.version>4.5.36</vertx-4.version>
 
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
