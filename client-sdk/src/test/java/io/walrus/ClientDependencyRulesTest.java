@@ -58,6 +58,8 @@ class ClientDependencyRulesTest {
                     .and()
                     .doNotHaveSimpleName("Contexts")
                     .and()
+                    .doNotHaveSimpleName("ContextTimers")
+                    .and()
                     .doNotHaveSimpleName("CallerContext")
                     .and()
                     .doNotHaveSimpleName("HostLookups")

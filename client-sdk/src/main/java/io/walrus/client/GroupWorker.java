@@ -9,6 +9,7 @@ import io.walrus.client.RunningHandlers.Call;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.lang.System.Logger.Level;
@@ -312,7 +313,7 @@ public final class GroupWorker {
     }
 
     private Future<?> lastReplyOrTimeout() {
-        lastReply = Contexts.within(eventLoop, REPLY_WAIT_MILLIS_MAX, lastReply);
+        lastReply = ContextTimers.within(eventLoop, REPLY_WAIT_MILLIS_MAX, lastReply);
         return lastReply;
     }
 

@@ -2,7 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -67,7 +67,7 @@ final class HeldEntries {
     private synchronized void scheduleExtension() {
         isExtending = !entries.isEmpty();
         if (isExtending) {
-            timer = Contexts.after(eventLoop, holdMillis / EXTENSIONS_PER_HOLD, this::extend);
+            timer = ContextTimers.after(eventLoop, holdMillis / EXTENSIONS_PER_HOLD, this::extend);
         }
     }
 

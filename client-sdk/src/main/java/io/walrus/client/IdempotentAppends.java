@@ -9,6 +9,7 @@ import io.walrus.client.common.AdmissionGate;
 import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Leaders;
 import io.walrus.client.common.ReconnectBackoff;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.Partition;
@@ -221,7 +222,7 @@ final class IdempotentAppends {
 
     /** Later, on the event loop. */
     void after(long millis, Runnable work) {
-        Contexts.after(vertx.getOrCreateContext(), millis, () -> runOnEventLoop(work));
+        ContextTimers.after(vertx.getOrCreateContext(), millis, () -> runOnEventLoop(work));
     }
 
     /** Whether a request is within the frame limit without any margin. */

@@ -7,6 +7,7 @@ import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.AdmissionGate;
 import io.walrus.client.common.Contexts;
 import io.walrus.client.common.NodeConnection;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.InProcessLink;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
@@ -181,7 +182,7 @@ final class InProcessTransport implements CommandTransport {
     public Future<Void> close() {
         if (!drain().isComplete()) {
             long timer =
-                    Contexts.after(
+                    ContextTimers.after(
                             eventLoop,
                             GRACE_MILLIS,
                             () -> {

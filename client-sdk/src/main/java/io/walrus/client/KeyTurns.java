@@ -4,6 +4,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
@@ -85,7 +86,7 @@ final class KeyTurns {
             if (failure instanceof OffsetConflictException
                     && System.nanoTime() - calledNanos < RetryPolicy.REPEAT_NANOS) {
                 long millisMax = RetryPolicy.REPEATABLE.pollMillis(conflicts++ / 2);
-                Contexts.delay(context, 1 + ThreadLocalRandom.current().nextLong(millisMax))
+                ContextTimers.delay(context, 1 + ThreadLocalRandom.current().nextLong(millisMax))
                         .onComplete(elapsed -> attempt(), cancelled -> done.fail(failure));
             } else {
                 done.fail(failure);

@@ -8,6 +8,7 @@ import io.vertx.core.buffer.Buffer;
 import io.walrus.client.common.Contexts;
 import io.walrus.client.common.NodeConnection;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.RecordCommand;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -220,7 +221,7 @@ final class MergedReads {
             }
             if (hasFailed && sharesWaits) {
                 sharesWaits = false;
-                Contexts.after(context, RECHECK_MILLIS, () -> sharesWaits = true);
+                ContextTimers.after(context, RECHECK_MILLIS, () -> sharesWaits = true);
             }
             readers.forEach(reader -> due.add(turns.get(reader.index())));
             advance();
@@ -241,7 +242,7 @@ final class MergedReads {
     }
 
     private void readLater(Turn turn, long millis) {
-        Contexts.after(
+        ContextTimers.after(
                 context,
                 millis,
                 () -> {
@@ -254,7 +255,7 @@ final class MergedReads {
     private void watchGrowth() {
         if (!stream.isStopped()) {
             growthTimer =
-                    Contexts.after(
+                    ContextTimers.after(
                             context,
                             PartitionCounts.REFRESH_MILLIS,
                             () ->

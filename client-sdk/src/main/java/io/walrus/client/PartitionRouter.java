@@ -7,6 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.TopicName;
 import java.util.HashMap;
 import java.util.Map;
@@ -264,7 +265,7 @@ final class PartitionRouter {
                                 route.topic,
                                 last == null ? OptionalLong.empty() : firstCalledNanos(route));
         Future<?> awaited =
-                last == null ? counted : Contexts.within(eventLoop, recountMillisMax, counted);
+                last == null ? counted : ContextTimers.within(eventLoop, recountMillisMax, counted);
         awaited.onComplete(
                 answer -> {
                     PartitionCounts.Known known = counts.of(route.topic);
@@ -330,7 +331,7 @@ final class PartitionRouter {
             route.heldBytes = 0;
         } else if (route.inFlight > 0) {
             route.drainTimer =
-                    Contexts.after(eventLoop, DRAIN_MILLIS_MAX, () -> stopDraining(route));
+                    ContextTimers.after(eventLoop, DRAIN_MILLIS_MAX, () -> stopDraining(route));
         }
         return null;
     }
@@ -345,7 +346,7 @@ final class PartitionRouter {
         isClosing = true;
         endIfDrained();
         if (!drained.future().isComplete()) {
-            long timer = Contexts.after(eventLoop, DRAIN_MILLIS_MAX, drained::tryComplete);
+            long timer = ContextTimers.after(eventLoop, DRAIN_MILLIS_MAX, drained::tryComplete);
             drained.future().onComplete(done -> eventLoop.owner().cancelTimer(timer));
         }
         return drained.future();

@@ -5,6 +5,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -132,7 +133,7 @@ final class PullLoop<T> {
                 Level.DEBUG,
                 () -> "The %s will retry in %d ms: %s".formatted(name, pauseMillis, failure));
         retryTimer =
-                Contexts.after(
+                ContextTimers.after(
                         context,
                         pauseMillis,
                         () -> {

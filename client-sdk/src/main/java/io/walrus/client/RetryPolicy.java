@@ -5,7 +5,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -133,7 +133,7 @@ public final class RetryPolicy {
         LongFunction<Future<?>> pause =
                 millis -> {
                     metrics.retried(ClientMetrics.Retry.ACKNOWLEDGEMENT);
-                    return Contexts.delay(context, millis);
+                    return ContextTimers.delay(context, millis);
                 };
         return new Attempts<Void>(
                         () -> request.get().mapEmpty(),

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonArray;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Reply;
 import io.walrus.text.JsonText;
 import java.util.ArrayList;
@@ -106,7 +107,7 @@ final class SharedWait {
         if (expected.isEmpty()) {
             send();
         } else if (patienceTimer == -1 && !beingRead.isEmpty()) {
-            patienceTimer = Contexts.after(context, PATIENCE_MILLIS, this::excuseSlowReads);
+            patienceTimer = ContextTimers.after(context, PATIENCE_MILLIS, this::excuseSlowReads);
         }
     }
 
@@ -123,7 +124,7 @@ final class SharedWait {
         isInFlight = true;
         if (joined.size() >= PLACES_PER_MILLI) {
             isPausing = true;
-            Contexts.after(context, joined.size() / PLACES_PER_MILLI, this::endPause);
+            ContextTimers.after(context, joined.size() / PLACES_PER_MILLI, this::endPause);
         }
         owner.send(joined.stream().map(PartitionReader::awaitedPlace).toList())
                 .map(

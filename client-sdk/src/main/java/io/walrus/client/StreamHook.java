@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.common.Contexts;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.RunningStreams;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -113,7 +114,7 @@ final class StreamHook implements RunningStreams.Stream {
 
     /** Completes with a future, or else logs a warning after {@link #GRACE_MILLIS}. */
     static Future<?> withinGrace(Context context, String name, Future<?> stopped) {
-        return Contexts.within(Contexts.eventLoopOf(context), GRACE_MILLIS, stopped)
+        return ContextTimers.within(Contexts.eventLoopOf(context), GRACE_MILLIS, stopped)
                 .onSuccess(
                         isInTime -> {
                             if (!isInTime) {

@@ -7,7 +7,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.VerbClient.StableOffsets;
 import io.walrus.client.WalrusClientException.Kind;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.ConfigCommand;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -349,7 +349,8 @@ final class TableLoader implements TableReadAhead.Owner {
                 if (polls % POLLS_PER_READ == 2 && lastRead.isComplete()) {
                     lastRead = hasOnlyHoles.get();
                 }
-                Contexts.after(context, RetryPolicy.REPEATABLE.pollMillis(polls++ / 8), this::poll);
+                ContextTimers.after(
+                        context, RetryPolicy.REPEATABLE.pollMillis(polls++ / 8), this::poll);
             }
         }
     }

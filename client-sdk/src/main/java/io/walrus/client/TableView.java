@@ -8,6 +8,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.TopicRecord;
 import io.walrus.report.TopicState;
@@ -272,7 +273,7 @@ public final class TableView {
     private void scheduleCheck() {
         if (endCause == null) {
             int millis = loader.partitionCount() * CHECK_MILLIS_PER_PARTITION;
-            checkTimer = Contexts.after(context, Math.max(CHECK_MILLIS, millis), this::check);
+            checkTimer = ContextTimers.after(context, Math.max(CHECK_MILLIS, millis), this::check);
         }
     }
 

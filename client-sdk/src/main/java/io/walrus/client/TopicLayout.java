@@ -2,7 +2,7 @@ package io.walrus.client;
 
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.PartitionGrowth;
 import io.walrus.internal.PartitionGrowth.Stay;
 import io.walrus.internal.report.GrowthReport;
@@ -111,7 +111,8 @@ final class TopicLayout {
                         end ->
                                 new Fence(
                                         end,
-                                        Contexts.delay(requests.context, CLOCK_ERROR_MILLIS_MAX)))
+                                        ContextTimers.delay(
+                                                requests.context, CLOCK_ERROR_MILLIS_MAX)))
                 .map(fence -> fences.merge(partition, fence, (first, later) -> first));
     }
 }

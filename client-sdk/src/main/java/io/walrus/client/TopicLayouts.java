@@ -3,7 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.PartitionGrowth.Stay;
 import io.walrus.internal.report.GrowthReport;
 import io.walrus.protocol.Command;
@@ -40,7 +40,7 @@ final class TopicLayouts {
             String topic, int tried, KeyRequests requests, IntFunction<Future<T>> step) {
         return tried + 1 == TRIES_MAX
                 ? Future.failedFuture(disagreement(topic))
-                : Contexts.delay(requests.context, PAUSE_MILLIS_MIN << tried)
+                : ContextTimers.delay(requests.context, PAUSE_MILLIS_MIN << tried)
                         .compose(paused -> step.apply(tried + 1));
     }
 

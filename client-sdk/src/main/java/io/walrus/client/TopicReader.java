@@ -9,6 +9,7 @@ import io.vertx.core.streams.Pipe;
 import io.vertx.core.streams.ReadStream;
 import io.vertx.core.streams.WriteStream;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Partition;
 import io.walrus.protocol.TopicName;
 import java.util.ArrayList;
@@ -489,7 +490,7 @@ public final class TopicReader implements ReadStream<Entry> {
             if (!isFollowing || only.canWait() || emptyPolls == 0) {
                 return only.read(isFollowing ? WAIT_MILLIS : 0);
             }
-            return Contexts.delay(context, policy.pollMillis(emptyPolls - 1))
+            return ContextTimers.delay(context, policy.pollMillis(emptyPolls - 1))
                     .compose(elapsed -> only.read(0));
         }
 

@@ -8,6 +8,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.streams.WriteStream;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.TopicRecord;
 import java.util.List;
@@ -157,7 +158,8 @@ public final class TopicWriter implements WriteStream<Buffer> {
             return;
         }
         long timer =
-                Contexts.after(context, options.getLingerMillis(), () -> sendIfGathering(begun));
+                ContextTimers.after(
+                        context, options.getLingerMillis(), () -> sendIfGathering(begun));
         begun.future().onComplete(settled -> vertx.cancelTimer(timer));
     }
 

@@ -3,7 +3,7 @@ package io.walrus.client;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.common.AdmissionGate;
-import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
@@ -141,6 +141,6 @@ final class TransactionRequests implements RetryPolicy.Timer {
 
     @Override
     public Future<?> pause(long millis) {
-        return Contexts.delay(eventLoop, millis);
+        return ContextTimers.delay(eventLoop, millis);
     }
 }

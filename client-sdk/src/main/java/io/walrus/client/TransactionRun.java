@@ -6,6 +6,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.TransactionalProducer;
@@ -34,7 +35,7 @@ final class TransactionRun<T> {
 
         static Timers on(Context eventLoop) {
             return (millis, task) -> {
-                long timer = Contexts.after(eventLoop, millis, task);
+                long timer = ContextTimers.after(eventLoop, millis, task);
                 return () -> eventLoop.owner().cancelTimer(timer);
             };
         }

@@ -5,6 +5,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.Contexts;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.RunningStreams;
 import io.walrus.protocol.GroupCommand.GiveBack;
 import java.time.Duration;
@@ -194,7 +195,8 @@ final class WorkerShutdown {
     }
 
     private Future<Boolean> awaitHandlers(long millis) {
-        return Contexts.on(eventLoop, Contexts.within(eventLoop, millis, handlersEnded.future()));
+        return Contexts.on(
+                eventLoop, ContextTimers.within(eventLoop, millis, handlersEnded.future()));
     }
 
     /** An acknowledgement still counts if such a handler succeeds later. */
@@ -210,7 +212,7 @@ final class WorkerShutdown {
     }
 
     private void endAfter(int millis) {
-        Contexts.within(eventLoop, millis, closed.future()).onSuccess(isInTime -> giveUp());
+        ContextTimers.within(eventLoop, millis, closed.future()).onSuccess(isInTime -> giveUp());
     }
 
     /**

@@ -10,6 +10,7 @@ import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.deployment.DeploymentContext;
 import io.vertx.core.spi.tracing.VertxTracer;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import java.lang.System.Logger.Level;
 import java.util.Map;
 import java.util.Objects;
@@ -135,7 +136,7 @@ public final class Contexts {
     private static Future<Void> orWhileAwaited(Context caller, Future<Void> closing) {
         Promise<Void> first = Promise.promise();
         closing.onComplete(first::tryComplete, first::tryFail);
-        within(eventLoopOf(caller), AWAITED_CALLER_MILLIS, closing)
+        ContextTimers.within(eventLoopOf(caller), AWAITED_CALLER_MILLIS, closing)
                 .onSuccess(
                         isClosed -> {
                             if (!isClosed && isAwaited(caller)) {
@@ -214,36 +215,6 @@ public final class Contexts {
      */
     public static <T> Promise<T> promise(Context context) {
         return ((ContextInternal) context).promise();
-    }
-
-    /**
-     * Runs a task on a context after a delay, and returns the timer's id. Unlike {@link
-     * Vertx#setTimer}, the timer outlives the verticle, so that cleanup can use it.
-     */
-    public static long after(Context context, long millis, Runnable task) {
-        return ((ContextInternal) context).setTimer(Math.max(1, millis), id -> task.run());
-    }
-
-    /** Returns a future that succeeds on the context after a delay. */
-    public static Future<Void> delay(Context context, long millis) {
-        Promise<Void> elapsed = Promise.promise();
-        after(context, millis, elapsed::complete);
-        return elapsed.future();
-    }
-
-    /** Succeeds with true when a future completes, or with false once the time is up. */
-    public static Future<Boolean> within(Context context, long millis, Future<?> awaited) {
-        if (awaited.isComplete()) {
-            return Future.succeededFuture(true);
-        }
-        Promise<Boolean> first = Promise.promise();
-        long timer = after(context, millis, () -> first.tryComplete(false));
-        awaited.onComplete(
-                done -> {
-                    context.owner().cancelTimer(timer);
-                    first.tryComplete(true);
-                });
-        return first.future();
     }
 
     /** Passes a failure to the exception handler of the context or of Vert.x, or else logs it. */

@@ -4,12 +4,12 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Credentials;
 import io.walrus.client.common.LoginFailure;
 import io.walrus.client.common.ReconnectBackoff;
 import io.walrus.client.common.SuppliedTokens;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.wire.ErrorToken;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -100,7 +100,8 @@ final class ClientLogin {
                                     : Future.failedFuture(other.cause()));
         }
         long millis = TimeUnit.NANOSECONDS.toMillis(earlier.retryNanos - nanoClock.getAsLong());
-        Future<T> attempt = Contexts.delay(context, millis).compose(due -> run(address, logIn));
+        Future<T> attempt =
+                ContextTimers.delay(context, millis).compose(due -> run(address, logIn));
         earlier.attempt = attempt;
         return attempt;
     }

@@ -5,11 +5,11 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.walrus.client.CommandTransport;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Credentials;
 import io.walrus.client.common.Leaders;
 import io.walrus.client.common.ReconnectBackoff;
 import io.walrus.client.common.RequestMeter;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.Random;
@@ -86,7 +86,7 @@ public final class Connections {
                 home::toLeader,
                 home.members(),
                 System::nanoTime,
-                (millis, work) -> Contexts.after(eventLoop, millis, work));
+                (millis, work) -> ContextTimers.after(eventLoop, millis, work));
     }
 
     /** Returns the clock for the timeouts of appends, which pauses while a quota delays them. */

@@ -9,10 +9,10 @@ import io.vertx.core.json.JsonObject;
 import io.vertx.core.net.NetSocket;
 import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.Credentials;
 import io.walrus.client.common.LoginFailure;
 import io.walrus.client.common.ReplyContents;
+import io.walrus.internal.ContextTimers;
 import io.walrus.internal.PasswordToken;
 import io.walrus.internal.WebTokens;
 import io.walrus.protocol.Command;
@@ -92,7 +92,7 @@ final class Handshake implements FrameHandler {
         socket.exceptionHandler(verified::tryFail);
         socket.closeHandler(closed -> verified.tryFail(TcpSession.whyClosed(socket, false)));
         long timer =
-                Contexts.after(
+                ContextTimers.after(
                         vertx.getOrCreateContext(),
                         timeoutMillis,
                         () -> verified.tryFail("no reply within " + timeoutMillis + " ms"));

@@ -4,10 +4,10 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientException;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.ReplyContents;
 import io.walrus.client.connection.ConnectionRouter.Role;
 import io.walrus.client.connection.RequestOrder.Category;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Partition;
@@ -232,7 +232,7 @@ final class LeaderRouter {
         if (!isTimerSet && !blocked.isEmpty()) {
             isTimerSet = true;
             PendingRequest first = blocked.element();
-            Contexts.after(context, BLOCKED_MILLIS, () -> checkBlocked(first));
+            ContextTimers.after(context, BLOCKED_MILLIS, () -> checkBlocked(first));
         }
     }
 

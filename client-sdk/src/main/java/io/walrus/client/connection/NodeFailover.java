@@ -2,11 +2,11 @@ package io.walrus.client.connection;
 
 import io.vertx.core.Future;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.ServerAddress;
 import io.walrus.client.connection.ConnectionRouter.Role;
 import io.walrus.client.connection.Reconnector.Endpoint;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
@@ -151,7 +151,7 @@ final class NodeFailover implements ClusterMembers.Checks {
     void checkSoon() {
         if (!isTimerSet && hasChoice && !isClosed) {
             isTimerSet = true;
-            Contexts.after(shared.context(), CHECK_MILLIS, this::checkAll);
+            ContextTimers.after(shared.context(), CHECK_MILLIS, this::checkAll);
         }
     }
 

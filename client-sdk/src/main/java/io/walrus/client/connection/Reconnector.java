@@ -6,9 +6,9 @@ import io.walrus.client.ServerCheck;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.WalrusClientOptions;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.ServerAddress;
 import io.walrus.internal.ClientLog;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Reply;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -73,7 +73,7 @@ final class Reconnector {
         if (failedRounds == 0) {
             connect(0);
         } else {
-            Contexts.after(
+            ContextTimers.after(
                     shared.context(), shared.backoff().millis(failedRounds), () -> connect(0));
         }
     }

@@ -19,6 +19,7 @@ import io.walrus.client.common.ReplyContents;
 import io.walrus.client.common.ServerAddress;
 import io.walrus.client.common.SuppliedTokens;
 import io.walrus.client.connection.Reconnector.Endpoint;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.CommandWriter;
 import io.walrus.protocol.ErrorCode;
@@ -728,7 +729,7 @@ final class TcpTransport implements TcpSession.Owner, Reconnector.Owner {
         timerDueNanos = dueNanos;
         long nanos = dueNanos - nanoClock.getAsLong();
         timerId =
-                Contexts.after(
+                ContextTimers.after(
                         context,
                         Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos) + 1),
                         () -> {

@@ -3,9 +3,9 @@ package io.walrus.client.connection;
 import io.vertx.core.Context;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.NodeConnection;
 import io.walrus.client.common.ReplyContents;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import io.walrus.protocol.Verb;
@@ -112,7 +112,7 @@ final class ThrottleProbe {
         if (saysThrottled && hasReason()) {
             isThrottled = true;
             stopClocks.accept(2 * INTERVAL_NANOS);
-            Contexts.after(
+            ContextTimers.after(
                     context, TimeUnit.NANOSECONDS.toMillis(INTERVAL_NANOS), () -> ask(asked));
         } else {
             negativeAnswers++;

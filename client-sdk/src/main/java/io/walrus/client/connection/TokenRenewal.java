@@ -2,8 +2,8 @@ package io.walrus.client.connection;
 
 import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.walrus.client.common.Contexts;
 import io.walrus.client.common.SuppliedTokens;
+import io.walrus.internal.ContextTimers;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.function.Function;
@@ -51,7 +51,7 @@ final class TokenRenewal {
     private void renewAfter(long millis) {
         context.owner().cancelTimer(timerId);
         if (!isStopped) {
-            timerId = Contexts.after(context, millis, this::renew);
+            timerId = ContextTimers.after(context, millis, this::renew);
         }
     }
 

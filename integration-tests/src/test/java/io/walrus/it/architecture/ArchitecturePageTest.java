@@ -21,7 +21,7 @@ class ArchitecturePageTest {
     private static final Pattern OTHER_TIMER =
             Pattern.compile(
                     "\\.(setTimer|setPeriodic|timeout|orTimeout|completeOnTimeout|delayedExecutor)\\("
-                            + "|vertx\\.timer\\(|executor\\(\\)\\.schedule|ScheduledExecutor");
+                            + "|ContextTimers\\.|vertx\\.timer\\(|executor\\(\\)\\.schedule|ScheduledExecutor");
 
     @Test
     void tableOfLayersNamesExactlyThePackagesOfTheNode() throws IOException {

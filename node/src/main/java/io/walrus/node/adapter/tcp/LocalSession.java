@@ -4,6 +4,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.walrus.internal.ContextTimers;
 import io.walrus.node.routing.ReplyMemory;
 import io.walrus.node.security.access.AccessGate;
 import io.walrus.node.task.NodeMemory;
@@ -312,18 +313,7 @@ final class LocalSession {
         if (openRequests.get() == 0) {
             finished.tryComplete();
         }
-        Promise<Void> ended = Promise.promise();
-        finished.future().onComplete(done -> ended.tryComplete());
-        if (!ended.future().isComplete()) {
-            // The caller's verticle may end first, which would cancel a timer of its own.
-            context.runOnContext(turn -> completeAtLimit(ended));
-        }
-        return ended.future();
-    }
-
-    private void completeAtLimit(Promise<Void> ended) {
-        long timer = context.owner().setTimer(finishMillisMax, late -> ended.tryComplete());
-        ended.future().onComplete(done -> context.owner().cancelTimer(timer));
+        return ContextTimers.within(context, finishMillisMax, finished.future()).mapEmpty();
     }
 
     static Optional<Reply.Err> refusalOfSize(ProtocolOptions options, long bytes) {
