@@ -219,7 +219,7 @@ final class Diagnosis {
     /** At a cluster's limit, some node falls behind first, although it is hardly slower. */
     private boolean keepsUpWith(int leader) {
         long rate = self.measured().diskRate();
-        return rate >= Load.RATE_MIN && 2 * rate >= reportOf(leader).measured().diskRate();
+        return rate >= Load.BYTE_RATE_MIN && 2 * rate >= reportOf(leader).measured().diskRate();
     }
 
     /** Without a faster measurement, all disks may be equally slow. */

@@ -11,7 +11,10 @@ package io.walrus.node.segment.drain;
 final class Load {
 
     /** Below this many bytes per second, the differences between nodes are noise. */
-    static final long RATE_MIN = 16 << 10;
+    static final long BYTE_RATE_MIN = 16 << 10;
+
+    /** Fewer reads per second fill no processor. */
+    static final long READ_RATE_MIN = 128;
 
     private static final double CLEARLY_MORE = 1.2;
     private static final double SMOOTHING_MILLIS = 2_000;
@@ -21,7 +24,8 @@ final class Load {
 
     private static final int QUEUEING_SAMPLES_MIN = 6;
 
-    private long bytes;
+    private final long rateMin;
+    private long count;
     private int queueingSamples;
     private int highSamples;
     private long sampledMillis;
@@ -29,19 +33,23 @@ final class Load {
     private double calmRate;
     private long busyUntilMillis;
 
-    Load(long nowMillis) {
+    /**
+     * @param rateMin the lowest rate that can explain a delay
+     */
+    Load(long rateMin, long nowMillis) {
+        this.rateMin = rateMin;
         sampledMillis = nowMillis;
         busyUntilMillis = nowMillis;
     }
 
-    void update(long totalBytes, long peersRate, boolean isCalm, boolean isLate, long nowMillis) {
+    void update(long total, long peersRate, boolean isCalm, boolean isLate, long nowMillis) {
         double millis = (double) Math.max(1, nowMillis - sampledMillis);
-        double latest = (double) (totalBytes - bytes) * 1_000 / millis;
+        double latest = (double) (total - count) * 1_000 / millis;
         double previousRate = rate;
         rate += (latest - rate) * Math.min(1, millis / SMOOTHING_MILLIS);
-        bytes = totalBytes;
+        count = total;
         sampledMillis = nowMillis;
-        // The delays that the latest bytes cause may show only in the next sample.
+        // The delays that the latest work causes may show only in the next sample.
         calmRate = isCalm ? Math.min(previousRate, rate) : calmRate;
         if (isCalm || (isLate && queueingSamples < QUEUEING_SAMPLES_MIN)) {
             queueingSamples = 0;
@@ -52,7 +60,7 @@ final class Load {
                 queueingSamples < QUEUEING_SAMPLES_MIN
                         ? rate > CLEARLY_MORE * calmRate
                         : rate * CLEARLY_MORE > calmRate;
-        boolean isHigh = hasGrown && rate >= RATE_MIN && rate > CLEARLY_MORE * (double) peersRate;
+        boolean isHigh = hasGrown && rate >= rateMin && rate > CLEARLY_MORE * (double) peersRate;
         highSamples = isHigh ? highSamples + 1 : 0;
         if (highSamples >= HIGH_SAMPLES_MIN) {
             // An episode of delays outlasts its cause.
@@ -60,13 +68,13 @@ final class Load {
         }
     }
 
-    long bytesPerSecond() {
+    long perSecond() {
         return (long) rate;
     }
 
     /** Whether the node has real work, or had some until its trouble began. */
     boolean isNotable() {
-        return Math.max(rate, calmRate) >= RATE_MIN;
+        return Math.max(rate, calmRate) >= rateMin;
     }
 
     /** Whether it moves little more than half of what it did before its trouble began. */

@@ -66,9 +66,6 @@ public final class NodeMonitor implements MaintainedPart {
     /** Longer than a request on a dead connection takes to time out. */
     private static final long RECONNECT_MILLIS = 6_000;
 
-    /** The weight of a read. Fewer than 128 a second fill no processor, and are noise. */
-    private static final long READ_BYTES = Load.RATE_MIN / 128;
-
     /** Only the first probe of a link in each round carries reports. */
     private static final byte[] PING = {};
 
@@ -126,9 +123,9 @@ public final class NodeMonitor implements MaintainedPart {
         this.liveNodes = liveNodes;
         this.scheduler = scheduler;
         long now = nowMillis();
-        this.network = new Load(now);
-        this.disk = new Load(now);
-        this.reads = new Load(now);
+        this.network = new Load(Load.BYTE_RATE_MIN, now);
+        this.disk = new Load(Load.BYTE_RATE_MIN, now);
+        this.reads = new Load(Load.READ_RATE_MIN, now);
         this.heardMillis = now;
         this.tickDueMillis = now;
         this.excusedUntilMillis = now;
@@ -314,11 +311,7 @@ public final class NodeMonitor implements MaintainedPart {
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
         reads.update(
-                store.replicas().readCount() * READ_BYTES,
-                peersRate(Work::readRate, 0.5),
-                isCalm,
-                isLate,
-                now);
+                store.replicas().readCount(), peersRate(Work::readRate, 0.5), isCalm, isLate, now);
         var faults = new ArrayList<Fault>();
         links.values().forEach(link -> faults.add(link.work(now)));
         faults.add(new Fault(self.nodeId(), Kind.PAUSES, pauses.grade(now)));
@@ -329,9 +322,9 @@ public final class NodeMonitor implements MaintainedPart {
         return new Work(
                 faults,
                 typical,
-                network.bytesPerSecond(),
-                disk.bytesPerSecond(),
-                reads.bytesPerSecond(),
+                network.perSecond(),
+                disk.perSecond(),
+                reads.perSecond(),
                 fault.map(WriteFault::label).orElse(""));
     }
 

@@ -59,8 +59,7 @@ record Report(
      * @param sentRate the bytes per second that its followers confirm, its readers get, and it
      *     forwards
      * @param diskRate the bytes per second that it writes and reads
-     * @param readRate its reads, each of which counts as some bytes, since even one that finds
-     *     nothing needs the processor
+     * @param readRate its reads per second, since even one that finds nothing needs the processor
      * @param writeFault the label of the reason why it cannot write, or empty
      */
     record Work(

@@ -8,7 +8,7 @@ final class LoadTest {
 
     private static final long PEERS_RATE = 100_000;
 
-    private final Load load = new Load(0);
+    private final Load load = new Load(Load.BYTE_RATE_MIN, 0);
     private long bytes;
     private long nowMillis;
 
