@@ -149,6 +149,13 @@ class VertxPageTest {
     }
 
     @Test
+    void aSnippetRunsOnVirtualThreads() throws IOException {
+        assertThat(snippets())
+                .map(Named::getPayload)
+                .anyMatch(snippet -> snippet.contains("ThreadingModel.VIRTUAL_THREAD"));
+    }
+
+    @Test
     void blockingHandlersUseABlockingWorker() throws IOException {
         assertThat(snippets())
                 .map(Named::getPayload)

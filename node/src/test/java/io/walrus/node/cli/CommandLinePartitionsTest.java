@@ -238,6 +238,7 @@ class CommandLinePartitionsTest {
                                                                 && partition.lastSegment().number()
                                                                         == 2));
 
+        // Columns of sizes follow only once another test has stored compressed batches.
         assertThat(run("topic list").rows())
                 .anyMatch(row -> row.matches("counted 6 [1-3,]+ 6 3 0 3( .*)?"));
         assertThat(run("topic describe counted").rows())
