@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Bytes of a file in memory, made durable by the {@code force} of that file. Thread-safe.
  *
  * <p>A deleted file keeps its disk space while it is mapped, so the owner must close the region.
- * Touching an unmapped region crashes the JVM. Therefore a thread that can race with {@link #close}
- * must {@link #pin} the region first, and no view of it may ever reach an application.
+ * Touching an unmapped region throws an exception. Therefore a thread that can race with {@link
+ * #close} must {@link #pin} the region first, and no view of it may ever reach an application.
  */
 public final class MappedRegion implements Closeable {
 
