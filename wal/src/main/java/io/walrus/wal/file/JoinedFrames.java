@@ -1,8 +1,12 @@
 package io.walrus.wal.file;
 
+import static io.walrus.wal.format.LittleEndian.getInt;
+import static io.walrus.wal.format.LittleEndian.getLong;
+import static io.walrus.wal.format.LittleEndian.putInt;
+import static io.walrus.wal.format.LittleEndian.putLong;
+
 import io.walrus.wal.EntryVisitor;
 import io.walrus.wal.format.FrameFormat;
-import io.walrus.wal.format.LittleEndian;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -37,9 +41,10 @@ final class JoinedFrames {
     private static final long INTACT = 0xffff_ffffL;
 
     /** The last checksum needs room after the copied bytes. */
-    private final ByteBuffer bytes = LittleEndian.allocate(BYTES_MAX + Long.BYTES);
+    private final byte[] bytes = new byte[BYTES_MAX + Long.BYTES];
 
-    private final ByteBuffer payload = bytes.asReadOnlyBuffer();
+    private final ByteBuffer filled = ByteBuffer.wrap(bytes);
+    private final ByteBuffer payload = filled.asReadOnlyBuffer();
     private final CRC32C crc = new CRC32C();
     private long firstOffset;
     private int count;
@@ -51,7 +56,7 @@ final class JoinedFrames {
 
     /** Returns the buffer into which the caller copies this many bytes, from a frame's start on. */
     ByteBuffer toFill(int length) {
-        return bytes.clear().limit(length);
+        return filled.clear().limit(length);
     }
 
     /**
@@ -59,9 +64,8 @@ final class JoinedFrames {
      * have one entry each. Returns false if there are none, or if any of them is damaged.
      */
     boolean verify(long offset, long endOffset, int salt) {
-        ByteBuffer copy = bytes;
-        int limit = copy.limit();
-        copy.clear();
+        byte[] copy = bytes;
+        int limit = filled.limit();
         int at = 0;
         int payloadEnd = 0;
         int register = ~0;
@@ -71,37 +75,38 @@ final class JoinedFrames {
             if (frameBytes < 0) {
                 break;
             }
-            int stored = FrameFormat.crcOf(copy, at);
+            int stored = getInt(copy, at + FrameFormat.CRC_AT);
             join(copy, at, payloadEnd, register);
             register = ~stored;
             payloadEnd = at + frameBytes;
             at += FrameFormat.padded(frameBytes);
             next++;
         }
-        copy.putInt(payloadEnd, register);
+        putInt(copy, payloadEnd, register);
         crc.reset();
-        crc.update(copy.limit(payloadEnd + Integer.BYTES));
+        crc.update(copy, 0, payloadEnd + Integer.BYTES);
         firstOffset = offset;
         count = crc.getValue() == INTACT ? (int) (next - offset) : 0;
         return count > 0;
     }
 
     /** Ends the previous payload with the CRC's register, and moves the header at an index. */
-    private static void join(ByteBuffer copy, int at, int previousEnd, int register) {
-        long first = copy.getLong(at);
-        copy.putInt(at + SHIFT + 40, copy.getInt(at + 40));
-        copy.putLong(at + SHIFT + 32, copy.getLong(at + 32));
-        copy.putLong(at + SHIFT + 24, copy.getLong(at + 24));
-        copy.putLong(at + SHIFT + 16, copy.getLong(at + 16));
-        copy.putLong(at + SHIFT + 8, copy.getLong(at + 8));
+    private static void join(byte[] copy, int at, int previousEnd, int register) {
+        long first = getLong(copy, at);
+        putInt(copy, at + SHIFT + 40, getInt(copy, at + 40));
+        putLong(copy, at + SHIFT + 32, getLong(copy, at + 32));
+        putLong(copy, at + SHIFT + 24, getLong(copy, at + 24));
+        putLong(copy, at + SHIFT + 16, getLong(copy, at + 16));
+        putLong(copy, at + SHIFT + 8, getLong(copy, at + 8));
         // The register and the zeros take 4 to 11 bytes. The header overwrites any excess.
-        copy.putInt(previousEnd, register).putLong(previousEnd + Integer.BYTES, 0);
-        copy.putLong(at + SHIFT, first ^ 0xffff_ffffL);
+        putInt(copy, previousEnd, register);
+        putLong(copy, previousEnd + Integer.BYTES, 0);
+        putLong(copy, at + SHIFT, first ^ 0xffff_ffffL);
     }
 
     /** Shows the verified entries to a visitor, and returns false if it wants no more. */
     boolean visit(EntryVisitor visitor) {
-        ByteBuffer copy = bytes;
+        byte[] copy = bytes;
         ByteBuffer shown = payload;
         long offset = firstOffset;
         long endOffset = offset + count;

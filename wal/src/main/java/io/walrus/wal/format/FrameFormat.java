@@ -122,6 +122,18 @@ public final class FrameFormat {
         return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
     }
 
+    /** The same for frames in an array. */
+    public static int singleEntryBytes(byte[] from, int at, int room, long offset, int salt) {
+        if (room < HEADER_BYTES
+                || LittleEndian.getLong(from, at + 16) != offset
+                || LittleEndian.getInt(from, at + 40) != salt
+                || LittleEndian.getInt(from, at + 36) == FLAG_BATCH) {
+            return -1;
+        }
+        int frameBytes = frameBytes(from, at);
+        return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
+    }
+
     /** Returns what is known about the next frame of a file. */
     public static ExpectedHeader expected(FileHeader file, long firstOffset) {
         return expectedIn(file).withLong(16, firstOffset);
@@ -143,6 +155,10 @@ public final class FrameFormat {
         return from.getInt(at + 4);
     }
 
+    public static int frameBytes(byte[] from, int at) {
+        return LittleEndian.getInt(from, at + 4);
+    }
+
     public static int durable(ByteBuffer from, int at) {
         return from.getInt(at + 12);
     }
@@ -153,6 +169,10 @@ public final class FrameFormat {
 
     public static long timestampMillis(ByteBuffer from, int at) {
         return from.getLong(at + 24);
+    }
+
+    public static long timestampMillis(byte[] from, int at) {
+        return LittleEndian.getLong(from, at + 24);
     }
 
     public static int count(ByteBuffer from, int at) {
