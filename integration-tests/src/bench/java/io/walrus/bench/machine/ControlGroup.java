@@ -2,9 +2,12 @@ package io.walrus.bench.machine;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.Awaitility;
 
 /** A new cgroup in one controller of cgroup v1. */
 public final class ControlGroup implements Closeable {
@@ -51,9 +54,14 @@ public final class ControlGroup implements Closeable {
                 .sum();
     }
 
-    /** Its processes must have ended. */
+    /** Its processes must have ended. The kernel may still count their threads for a moment. */
     @Override
-    public void close() throws IOException {
-        Files.delete(dir);
+    public void close() {
+        Awaitility.await("the removal of " + dir)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .dontCatchUncaughtExceptions()
+                .ignoreExceptionsInstanceOf(FileSystemException.class)
+                .untilAsserted(() -> Files.deleteIfExists(dir));
     }
 }

@@ -78,9 +78,11 @@ final class Lane {
 
     /** The lock lets a shutdown hook call this too. */
     synchronized void close() throws IOException, InterruptedException {
-        if (running != null) {
-            running.hosts().close();
-            running = null;
+        Running last = running;
+        // The next trial needs new hosts even if these cannot be closed.
+        running = null;
+        if (last != null) {
+            last.hosts().close();
         }
     }
 }
