@@ -49,15 +49,18 @@ final class LastingFaultSimulationTest {
         assertPasses(3, 3, run -> run.holdOverload(kind, METADATA_LEADER, 0));
     }
 
-    @Test
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.MATCH_ANY,
+            names = {"POLLERS_.*", "SMALL_APPENDS_.*"})
     @Tag("slow")
-    void pollersAreALoadAlthoughOtherNodesMoveMoreBytes() {
+    void smallRequestsAreALoadAlthoughOtherNodesMoveMoreBytes(Overload.Kind kind) {
         assertPasses(
                 3,
                 3,
                 run -> {
                     run.setLoad(400_000);
-                    run.holdOverload(Overload.Kind.POLLERS_FILL_PROCESSOR, FOLLOWER, 0);
+                    run.holdOverload(kind, FOLLOWER, 0);
                 });
     }
 

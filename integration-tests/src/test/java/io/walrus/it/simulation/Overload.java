@@ -20,6 +20,9 @@ final class Overload {
         PRODUCER_FILLS_PROCESSOR,
         /** Many requests carry few bytes. */
         POLLERS_FILL_PROCESSOR,
+        SMALL_APPENDS_FILL_PROCESSOR,
+        /** Their node forwards them to the leader. */
+        SMALL_APPENDS_FILL_TWO_PROCESSORS,
         READERS_FILL_NETWORK,
         /** Their node forwards the reads to the leader, so two nodes are busy. */
         READERS_FILL_TWO_LINKS,
@@ -31,9 +34,10 @@ final class Overload {
     private static final int DISK_BYTES_PER_SECOND = 2_000_000;
     private static final Limit PROCESSOR = Limit.ofProcessor(200, 300_000);
     private static final Buffer ENTRY = Buffer.buffer("x".repeat(8_000));
+    private static final Buffer SMALL_ENTRY = Buffer.buffer("x");
     private static final int APPENDS_IN_FLIGHT = 16;
     private static final int READERS = 8;
-    private static final int POLLERS = 120;
+    private static final int SMALL_CLIENTS = 120;
 
     /** Every capacity allows this many requests within half a minute. */
     private static final int SERVED_MIN = 250;
@@ -73,6 +77,8 @@ final class Overload {
             case READERS_FILL_TWO_LINKS -> startReaders(nextAfter(busy), 32_000);
             case READERS_FILL_DISK -> startReaders(busy, 128_000);
             case POLLERS_FILL_PROCESSOR -> startPollers(busy);
+            case SMALL_APPENDS_FILL_PROCESSOR -> startSmallAppends(busy);
+            case SMALL_APPENDS_FILL_TWO_PROCESSORS -> startSmallAppends(nextAfter(busy));
             default -> start(APPENDS_IN_FLIGHT, this::keepAppending);
         }
         time.afterMillis(rampMillis, this::forgetRamp);
@@ -115,7 +121,9 @@ final class Overload {
                     cluster.network.limitSending(machine.id, LINK_BYTES_PER_SECOND);
             case PRODUCER_FILLS_DISK, READERS_FILL_DISK -> machine.limitDisk(DISK_BYTES_PER_SECOND);
             case PRODUCER_FILLS_PROCESSOR -> machine.limitProcessor(PROCESSOR);
-            case POLLERS_FILL_PROCESSOR ->
+            case POLLERS_FILL_PROCESSOR,
+                    SMALL_APPENDS_FILL_PROCESSOR,
+                    SMALL_APPENDS_FILL_TWO_PROCESSORS ->
                     machine.limitProcessor(Limit.ofProcessor(2_000, Long.MAX_VALUE));
         }
     }
@@ -162,26 +170,31 @@ final class Overload {
             clients.insist(new Command.Append(TOPIC, ENTRY));
         }
         var read = new Command.Read(TOPIC, first.segment(), first.offset(), bytes);
-        start(READERS, () -> keepReading(machine, read));
+        start(READERS, () -> keepSending(machine, read));
     }
 
     private void startPollers(Machine machine) {
         var last = (Reply.Place) clients.insist(new Command.Append(TOPIC, ENTRY));
         var poll = new Command.Read(TOPIC, last.segment(), last.offset() + 1, ENTRY.length());
-        start(POLLERS, () -> keepReading(machine, poll));
+        start(SMALL_CLIENTS, () -> keepSending(machine, poll));
     }
 
-    private void keepReading(Machine machine, Command.Read read) {
+    private void startSmallAppends(Machine machine) {
+        var append = new Command.Append(TOPIC, SMALL_ENTRY);
+        start(SMALL_CLIENTS, () -> keepSending(machine, append));
+    }
+
+    private void keepSending(Machine machine, Command request) {
         if (isOver) {
             return;
         }
-        send(clients.connect(machine), read)
+        send(clients.connect(machine), request)
                 .onSuccess(
                         reply -> {
-                            if (reply instanceof Reply.Batch) {
+                            if (reply instanceof Reply.Batch || reply instanceof Reply.Place) {
                                 served++;
                             }
-                            keepReading(machine, read);
+                            keepSending(machine, request);
                         });
     }
 

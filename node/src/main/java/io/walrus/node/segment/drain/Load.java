@@ -13,8 +13,8 @@ final class Load {
     /** Below this many bytes per second, the differences between nodes are noise. */
     static final long BYTE_RATE_MIN = 16 << 10;
 
-    /** Fewer reads per second fill no processor. */
-    static final long READ_RATE_MIN = 128;
+    /** Fewer requests per second fill no processor. */
+    static final long REQUEST_RATE_MIN = 128;
 
     private static final double CLEARLY_MORE = 1.2;
     private static final double SMOOTHING_MILLIS = 2_000;

@@ -84,7 +84,7 @@ public final class NodeMonitor implements MaintainedPart {
     private final LongAdder confirmedBytes = new LongAdder();
     private final Load network;
     private final Load disk;
-    private final Load reads;
+    private final Load requests;
     private final Reports reports = new Reports();
     private final Absences absences = new Absences();
     private final AtomicBoolean isAwaitingLoops = new AtomicBoolean();
@@ -125,7 +125,7 @@ public final class NodeMonitor implements MaintainedPart {
         long now = nowMillis();
         this.network = new Load(Load.BYTE_RATE_MIN, now);
         this.disk = new Load(Load.BYTE_RATE_MIN, now);
-        this.reads = new Load(Load.READ_RATE_MIN, now);
+        this.requests = new Load(Load.REQUEST_RATE_MIN, now);
         this.heardMillis = now;
         this.tickDueMillis = now;
         this.excusedUntilMillis = now;
@@ -310,8 +310,12 @@ public final class NodeMonitor implements MaintainedPart {
                 now);
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
-        reads.update(
-                store.replicas().readCount(), peersRate(Work::readRate, 0.5), isCalm, isLate, now);
+        requests.update(
+                store.replicas().requestCount() + peers.forwardedRequests(),
+                peersRate(Work::requestRate, 0.5),
+                isCalm,
+                isLate,
+                now);
         var faults = new ArrayList<Fault>();
         links.values().forEach(link -> faults.add(link.work(now)));
         faults.add(new Fault(self.nodeId(), Kind.PAUSES, pauses.grade(now)));
@@ -324,7 +328,7 @@ public final class NodeMonitor implements MaintainedPart {
                 typical,
                 network.perSecond(),
                 disk.perSecond(),
-                reads.perSecond(),
+                requests.perSecond(),
                 fault.map(WriteFault::label).orElse(""));
     }
 
@@ -371,7 +375,7 @@ public final class NodeMonitor implements MaintainedPart {
             case METADATA_LEADER -> gossip.isMetadataLeader();
             case RECONNECTING -> now - heardMillis >= CUT_OFF_MILLIS || now < reconnectedMillis;
             case BUSY ->
-                    Stream.of(network, disk, reads).anyMatch(load -> isExcusedBy(load, now))
+                    Stream.of(network, disk, requests).anyMatch(load -> isExcusedBy(load, now))
                             || (hasSlowSyncs && pauses.grade(now) != Grade.SLOW);
             case ALERT -> wasAnyJustLate(now);
             case SLOW_SYNCS -> hasSlowSyncs;

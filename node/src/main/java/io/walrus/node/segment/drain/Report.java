@@ -59,7 +59,8 @@ record Report(
      * @param sentRate the bytes per second that its followers confirm, its readers get, and it
      *     forwards
      * @param diskRate the bytes per second that it writes and reads
-     * @param readRate its reads per second, since even one that finds nothing needs the processor
+     * @param requestRate the reads and appends per second that it serves or forwards, since even
+     *     the smallest needs the processor
      * @param writeFault the label of the reason why it cannot write, or empty
      */
     record Work(
@@ -67,7 +68,7 @@ record Report(
             Optional<Long> syncMillis,
             long sentRate,
             long diskRate,
-            long readRate,
+            long requestRate,
             @OmitEmpty String writeFault) {
         static final Work UNKNOWN = new Work(List.of(), Optional.empty(), 0, 0, 0, "");
     }

@@ -45,7 +45,7 @@ public final class ReplicaStore {
 
     private final Wal wal;
     private final LongAdder servedBytes = new LongAdder();
-    private final LongAdder readCount = new LongAdder();
+    private final LongAdder requestCount = new LongAdder();
     private final SegmentLog log;
     private final PackedSegments packed;
     private final Executor workers;
@@ -266,13 +266,15 @@ public final class ReplicaStore {
         servedBytes.add(bytes);
     }
 
-    public void countRead() {
-        readCount.increment();
+    public void countRequest() {
+        requestCount.increment();
     }
 
-    /** Includes the reads that have found nothing. */
-    public long readCount() {
-        return readCount.sum();
+    /**
+     * The reads, including those that have found nothing, and the appends to this node's writers.
+     */
+    public long requestCount() {
+        return requestCount.sum();
     }
 
     public long servedBytes() {

@@ -116,7 +116,7 @@ public final class SegmentReads implements CopyReads {
      */
     public CompletionStage<ReadResult> read(
             StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
-        replicas.countRead();
+        replicas.countRequest();
         try {
             long end = endFor(segment, offset);
             if (offset >= end

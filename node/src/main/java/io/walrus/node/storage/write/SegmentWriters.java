@@ -185,6 +185,7 @@ public final class SegmentWriters {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
             disk.writing();
+            replicas.countRequest();
             return writer.offer(
                     new QueuedAppend(request, earlier, pipeline, whenDone, observer, scheduler));
         }
