@@ -246,6 +246,24 @@ final class ScriptedBadLinksTest {
                 });
     }
 
+    /** The dead node's last report is still current when the pauses have lasted. */
+    @ParameterizedTest
+    @ValueSource(ints = {4_500, 5_500})
+    void slowNodeKeepsItsPartitionsIfAPeerHasJustDied(int killMillis) {
+        run(
+                3,
+                script -> {
+                    Cluster cluster = script.cluster;
+                    Runnable cure = Sickness.PAUSES.begin(cluster, cluster.machine(3), 0);
+                    time.runFor(killMillis);
+                    cluster.machine(2).kill();
+
+                    assertStaysWell(script);
+                    cure.run();
+                    cluster.machine(2).start();
+                });
+    }
+
     @Test
     void noNodeIsBlamedForTheLinksOfAnEarlierRelease() {
         run(

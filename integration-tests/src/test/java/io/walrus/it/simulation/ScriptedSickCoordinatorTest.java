@@ -191,6 +191,9 @@ final class ScriptedSickCoordinatorTest {
                     var user = new User(script, ports, "a");
                     int former = user.coordinator;
                     List<Future<Optional<FindCoordinatorResponseData>>> answers = new ArrayList<>();
+                    // Any later question may be overtaken by the rollover.
+                    answers.add(user.askForCoordinator(former));
+                    var _ = script.clients.await(answers.getFirst());
 
                     var rolled = script.clients.connect().send(new Command.Roll(user.offsets()));
                     while (!rolled.isComplete()) {

@@ -13,7 +13,7 @@ final class Delays {
         GOOD,
         /** There have been delays, but not for long enough to act on them. */
         DOUBTFUL,
-        /** A probe is overdue, so its link may soon count as broken. */
+        /** A probe has failed or is overdue, so its link may soon count as broken. */
         SILENT,
         SLOW,
         BROKEN;

@@ -234,9 +234,13 @@ final class Diagnosis {
                         .anyMatch(millis -> millis * SLOW_FACTOR <= syncMillisOf(self));
     }
 
-    /** The other nodes need only be clearly better than the sick one. */
+    /**
+     * The other nodes need only be clearly better than the sick one. One that has just died still
+     * has a current report, and only its silence shows that it cannot take over.
+     */
     private boolean isClearlyWorst(Sickness sickness, boolean wasSick) {
-        Grade tooBad = wasSick || pausesAlone() ? Grade.SLOW : Grade.DOUBTFUL;
+        Grade unusable = wasSick ? Grade.SLOW : Grade.SILENT;
+        Grade tooBad = wasSick || pausesAlone() ? unusable : Grade.DOUBTFUL;
         int factor = wasSick ? SLOW_FACTOR / 2 : SLOW_FACTOR;
         return switch (sickness) {
             case LINK_BROKEN ->
@@ -249,7 +253,7 @@ final class Diagnosis {
                             peer -> false);
             case DISK_SLOW ->
                     leavesMajority(
-                            link -> link.grade().isAtLeast(Grade.SLOW),
+                            link -> link.grade().isAtLeast(unusable),
                             peer -> syncMillisOf(peer) * factor > syncMillisOf(self));
             case LINK_SLOW, PROCESS_SLOW ->
                     leavesMajority(

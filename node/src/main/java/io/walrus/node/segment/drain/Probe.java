@@ -17,6 +17,7 @@ final class Probe {
     private volatile long fastestMillis = FIRST_REPLY_MILLIS;
     private boolean isInFlight;
     private boolean isUnanswered;
+    private boolean hasFailed;
 
     /** When the first probe since the last reply was sent. */
     private long askedMillis;
@@ -34,6 +35,7 @@ final class Probe {
 
     synchronized void ended(boolean isAnswered, long nowMillis) {
         isInFlight = false;
+        hasFailed = !isAnswered;
         if (isAnswered) {
             isUnanswered = false;
             delays.record(nowMillis - askedMillis, limitMillis(), nowMillis);
@@ -50,8 +52,8 @@ final class Probe {
                 waitedMillis >= limitMillis()
                         ? delays.gradeWithOverdue(askedMillis, nowMillis)
                         : delays.grade(nowMillis);
-        boolean isSilent = grade != Grade.SLOW && waitedMillis >= Delays.LASTING_MILLIS / 2;
-        return isSilent ? Grade.SILENT : grade;
+        boolean isSilent = hasFailed || waitedMillis >= Delays.LASTING_MILLIS / 2;
+        return isSilent && grade != Grade.SLOW ? Grade.SILENT : grade;
     }
 
     /** A round trip that takes this long is late. */
