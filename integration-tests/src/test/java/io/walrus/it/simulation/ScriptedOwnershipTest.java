@@ -91,11 +91,16 @@ final class ScriptedOwnershipTest {
                             () -> raft.lastAppended().orElse(null) instanceof PublishUpload);
                     String key = ((PublishUpload) raft.lastAppended().orElseThrow()).copy().key();
                     assertThat(script.segment(1).remote()).isEmpty();
+                    int proposer = tiered.cluster.metadataLeader();
                     Cluster older = tiered.cluster.copy();
                     tiered.deleteTopic();
                     tiered.cluster.machines.forEach(Machine::kill);
                     assertThat(tiered.store.stored(key)).isEmpty();
 
+                    // The other two nodes lack the proposal, and could elect a leader without it.
+                    older.machine(proposer).start();
+                    older.machine(proposer % older.machines.size() + 1).start();
+                    tiered.await("an election", () -> older.metadataLeader() == proposer);
                     Clients users = start(older);
                     TieringChecks checks = older.tiering.orElseThrow();
                     assertThat(checks.commands).contains("PublishUpload");
