@@ -76,7 +76,9 @@ final class ScriptedDeleteGroupsTest {
                     script.append(List.of("order"));
                     assertThat(group.delete()).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
                     Machine leader = script.cluster.leaderOf(TOPIC);
-                    var client = script.clients.connect(script.cluster.machine(leader.id % 3 + 1));
+                    Machine survivor = script.cluster.machine(leader.id % 3 + 1);
+                    var client = script.clients.connect(survivor);
+                    group.bootstrapAt(survivor);
                     leader.cutPower();
                     time.afterMillis(800, () -> client.send(creationIn(TOPIC)));
 

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -74,6 +75,7 @@ final class ShareConsumers {
     private int produced;
     private Uuid topicId = Uuid.ZERO_UUID;
     private final List<Consumer> consumers = new ArrayList<>();
+    private Optional<Machine> bootstrap = Optional.empty();
 
     ShareConsumers(Clients clients) {
         this(clients, 0);
@@ -140,6 +142,11 @@ final class ShareConsumers {
         throw new AssertionError("no node has answered DeleteGroups");
     }
 
+    /** Makes the consumers ask this node for their coordinator, instead of a random one. */
+    void bootstrapAt(Machine machine) {
+        bootstrap = Optional.of(machine);
+    }
+
     void disconnect() {
         consumers.forEach(consumer -> consumer.link.close());
     }
@@ -169,7 +176,7 @@ final class ShareConsumers {
         Future<?> heartbeat() {
             var find = new FindCoordinatorRequestData().setKey(GROUP);
             return ports.call(
-                            clients.cluster.anyMachine().id,
+                            bootstrap.orElseGet(clients.cluster::anyMachine).id,
                             find,
                             3,
                             FindCoordinatorResponseData.class)
