@@ -42,6 +42,15 @@ public final class FrameFormat {
 
     private static final int MAGIC = 0x4d524657; // "WFRM"
 
+    private static final int BYTES_AT = 4;
+    private static final int STREAM_AT = 8;
+    private static final int DURABLE_AT = 12;
+    private static final int OFFSET_AT = 16;
+    private static final int TIMESTAMP_AT = 24;
+    private static final int COUNT_AT = 32;
+    private static final int FLAGS_AT = 36;
+    private static final int SALT_AT = 40;
+
     private FrameFormat() {}
 
     /** Bytes that a frame takes in its file, padding included. */
@@ -67,14 +76,14 @@ public final class FrameFormat {
             int count,
             int flags,
             int salt) {
-        to.putInt(at + 4, frameBytes);
-        to.putInt(at + 8, stream);
-        to.putInt(at + 12, durable);
-        to.putLong(at + 16, firstOffset);
-        to.putLong(at + 24, timestampMillis);
-        to.putInt(at + 32, count);
-        to.putInt(at + 36, flags);
-        to.putInt(at + 40, salt);
+        to.putInt(at + BYTES_AT, frameBytes);
+        to.putInt(at + STREAM_AT, stream);
+        to.putInt(at + DURABLE_AT, durable);
+        to.putLong(at + OFFSET_AT, firstOffset);
+        to.putLong(at + TIMESTAMP_AT, timestampMillis);
+        to.putInt(at + COUNT_AT, count);
+        to.putInt(at + FLAGS_AT, flags);
+        to.putInt(at + SALT_AT, salt);
         to.putInt(at, MAGIC);
         to.putInt(at + CRC_AT, crc(view, crc, at, frameBytes));
     }
@@ -95,7 +104,7 @@ public final class FrameFormat {
         if (room < HEADER_BYTES
                 || from.getInt(at) != MAGIC
                 || salt(from, at) != salt
-                || from.getInt(at + 8) != stream) {
+                || from.getInt(at + STREAM_AT) != stream) {
             return false;
         }
         int frameBytes = frameBytes(from, at);
@@ -112,38 +121,38 @@ public final class FrameFormat {
      * within {@code room} bytes; else -1. The checksum must vouch for the other fields.
      */
     public static int singleEntryBytes(ByteBuffer from, int at, int room, long offset, int salt) {
-        if (room < HEADER_BYTES
-                || firstOffset(from, at) != offset
-                || salt(from, at) != salt
-                || isBatch(from, at)) {
-            return -1;
-        }
-        int frameBytes = frameBytes(from, at);
-        return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
+        boolean isExpected =
+                room >= HEADER_BYTES
+                        && firstOffset(from, at) == offset
+                        && salt(from, at) == salt
+                        && !isBatch(from, at);
+        return isExpected ? ifFits(frameBytes(from, at), room) : -1;
     }
 
-    /** The same for frames in an array. */
+    /** The same for an array, which the JVM reads faster than a buffer around it. */
     public static int singleEntryBytes(byte[] from, int at, int room, long offset, int salt) {
-        if (room < HEADER_BYTES
-                || LittleEndian.getLong(from, at + 16) != offset
-                || LittleEndian.getInt(from, at + 40) != salt
-                || LittleEndian.getInt(from, at + 36) == FLAG_BATCH) {
-            return -1;
-        }
-        int frameBytes = frameBytes(from, at);
+        boolean isExpected =
+                room >= HEADER_BYTES
+                        && LittleEndian.getLong(from, at + OFFSET_AT) == offset
+                        && LittleEndian.getInt(from, at + SALT_AT) == salt
+                        && LittleEndian.getInt(from, at + FLAGS_AT) != FLAG_BATCH;
+        return isExpected ? ifFits(frameBytes(from, at), room) : -1;
+    }
+
+    private static int ifFits(int frameBytes, int room) {
         return HEADER_BYTES <= frameBytes && frameBytes <= room ? frameBytes : -1;
     }
 
     /** Returns what is known about the next frame of a file. */
     public static ExpectedHeader expected(FileHeader file, long firstOffset) {
-        return expectedIn(file).withLong(16, firstOffset);
+        return expectedIn(file).withLong(OFFSET_AT, firstOffset);
     }
 
     static ExpectedHeader expectedIn(FileHeader file) {
         return new ExpectedHeader(HEADER_BYTES, true)
                 .withInt(0, MAGIC)
-                .withInt(8, (int) file.streamId())
-                .withInt(40, file.salt());
+                .withInt(STREAM_AT, (int) file.streamId())
+                .withInt(SALT_AT, file.salt());
     }
 
     /** Header and body match the checksum. */
@@ -152,39 +161,39 @@ public final class FrameFormat {
     }
 
     public static int frameBytes(ByteBuffer from, int at) {
-        return from.getInt(at + 4);
+        return from.getInt(at + BYTES_AT);
     }
 
     public static int frameBytes(byte[] from, int at) {
-        return LittleEndian.getInt(from, at + 4);
+        return LittleEndian.getInt(from, at + BYTES_AT);
     }
 
     public static int durable(ByteBuffer from, int at) {
-        return from.getInt(at + 12);
+        return from.getInt(at + DURABLE_AT);
     }
 
     public static long firstOffset(ByteBuffer from, int at) {
-        return from.getLong(at + 16);
+        return from.getLong(at + OFFSET_AT);
     }
 
     public static long timestampMillis(ByteBuffer from, int at) {
-        return from.getLong(at + 24);
+        return from.getLong(at + TIMESTAMP_AT);
     }
 
     public static long timestampMillis(byte[] from, int at) {
-        return LittleEndian.getLong(from, at + 24);
+        return LittleEndian.getLong(from, at + TIMESTAMP_AT);
     }
 
     public static int count(ByteBuffer from, int at) {
-        return from.getInt(at + 32);
+        return from.getInt(at + COUNT_AT);
     }
 
     public static int salt(ByteBuffer from, int at) {
-        return from.getInt(at + 40);
+        return from.getInt(at + SALT_AT);
     }
 
     public static boolean isBatch(ByteBuffer from, int at) {
-        return from.getInt(at + 36) == FLAG_BATCH;
+        return from.getInt(at + FLAGS_AT) == FLAG_BATCH;
     }
 
     /** Length of the n-th payload of a batch. */
