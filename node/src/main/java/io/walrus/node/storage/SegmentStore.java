@@ -386,6 +386,11 @@ public final class SegmentStore {
         return events.appendedBytes();
     }
 
+    /** The reads and appends that this store has served. */
+    public long requestCount() {
+        return reads.readCount() + writers.appendCount();
+    }
+
     /** The stored positions of the shared cursors. */
     public CursorLogs cursors() {
         return cursors;

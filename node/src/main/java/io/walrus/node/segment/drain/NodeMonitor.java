@@ -311,7 +311,7 @@ public final class NodeMonitor implements MaintainedPart {
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
         requests.update(
-                store.replicas().requestCount() + peers.forwardedRequests(),
+                store.requestCount() + peers.forwardedRequests(),
                 peersRate(Work::requestRate, 0.5),
                 isCalm,
                 isLate,

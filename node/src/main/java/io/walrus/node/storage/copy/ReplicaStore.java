@@ -45,7 +45,6 @@ public final class ReplicaStore {
 
     private final Wal wal;
     private final LongAdder servedBytes = new LongAdder();
-    private final LongAdder requestCount = new LongAdder();
     private final SegmentLog log;
     private final PackedSegments packed;
     private final Executor workers;
@@ -264,17 +263,6 @@ public final class ReplicaStore {
     /** Counts bytes that were read for a client or another node. */
     public void served(long bytes) {
         servedBytes.add(bytes);
-    }
-
-    public void countRequest() {
-        requestCount.increment();
-    }
-
-    /**
-     * The reads, including those that have found nothing, and the appends to this node's writers.
-     */
-    public long requestCount() {
-        return requestCount.sum();
     }
 
     public long servedBytes() {

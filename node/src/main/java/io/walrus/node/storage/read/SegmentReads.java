@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -58,6 +59,7 @@ public final class SegmentReads implements CopyReads {
     private final boolean readsMemory;
     private final WarmRanges warm;
     private final Consumer<StoredSegment> whenDamaged;
+    private final LongAdder readCount = new LongAdder();
     private volatile Function<StoredSegment, OptionalLong> agreedCount =
             segment -> OptionalLong.empty();
     private volatile Function<StoredSegment, Optional<TransactionCheckpoint>> checkpoints =
@@ -84,6 +86,11 @@ public final class SegmentReads implements CopyReads {
         this.readsMemory = readsMemory;
         this.warm = warm;
         this.whenDamaged = whenDamaged;
+    }
+
+    /** The reads so far, including those that have found nothing. */
+    public long readCount() {
+        return readCount.sum();
     }
 
     /**
@@ -116,7 +123,7 @@ public final class SegmentReads implements CopyReads {
      */
     public CompletionStage<ReadResult> read(
             StoredSegment segment, long offset, RecordSink sink, Runnable requireHeld) {
-        replicas.countRequest();
+        readCount.increment();
         try {
             long end = endFor(segment, offset);
             if (offset >= end
