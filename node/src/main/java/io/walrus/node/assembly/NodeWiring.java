@@ -1,12 +1,14 @@
 package io.walrus.node.assembly;
 
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
 import io.vertx.core.Deployable;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
+import io.walrus.internal.ContextTimers;
 import io.walrus.metadata.AccessPolicy;
 import io.walrus.metadata.raft.OutdatedDirectoryException;
 import io.walrus.metadata.raft.RaftMetadata;
@@ -78,7 +80,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -713,11 +714,9 @@ public final class NodeWiring {
 
     /** A store or a disk that hangs must not keep the node from stopping. */
     private Future<Void> awaitAtMost(long millis, CompletionStage<?> stopped) {
-        return Future.fromCompletionStage(
-                        scheduler.within(millis, stopped, TimeoutException::new),
-                        vertx.getOrCreateContext())
-                .<Void>mapEmpty()
-                .otherwiseEmpty();
+        Context context = vertx.getOrCreateContext();
+        return ContextTimers.within(context, millis, Future.fromCompletionStage(stopped, context))
+                .mapEmpty();
     }
 
     private Future<Void> quiesceCursors() {
