@@ -58,7 +58,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- The Kafka listener uses classes that are internal to Kafka and move between its minor versions. -->
-    <kafka.version>4.3.2</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <!-- Newer than those of kafka-clients, which have security advisories. -->
     <lz4.version>1.17.1</lz4.version>
     <zstd.version>1.6.0-3</zstd.version>

@@ -16,9 +16,12 @@ import org.apache.kafka.common.requests.ApiVersionsRequest;
 /** The APIs that the listener offers. Immutable. */
 final class ApiTable {
 
-    /** The connection answers these itself, in all their versions. */
+    /** The connection answers these itself. */
     private static final List<ApiKeys> OF_CONNECTION =
             List.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+
+    /** Version 5 would promise to refuse a client that expects another node (KIP-1242). */
+    private static final short API_VERSIONS_MAX = 4;
 
     private static final String TRANSACTION_VERSION = "transaction.version";
 
@@ -42,6 +45,11 @@ final class ApiTable {
         }
     }
 
+    /** The newest version of a request that a connection parses. A handler may accept fewer. */
+    static short newestOf(ApiKeys key) {
+        return key == ApiKeys.API_VERSIONS ? API_VERSIONS_MAX : key.latestVersion();
+    }
+
     Optional<KafkaApi> find(ApiKeys key, short version) {
         return Optional.ofNullable(apis.get(key))
                 .filter(api -> api.versionMin() <= version && version <= api.versionMax());
@@ -54,7 +62,7 @@ final class ApiTable {
             // Given the whole list, franz-go would not retry, so the node would never learn its
             // name.
             ApiKeys key = ApiKeys.API_VERSIONS;
-            reply.apiKeys().add(range(key, key.oldestVersion(), key.latestVersion()));
+            reply.apiKeys().add(range(key, key.oldestVersion(), newestOf(key)));
             return reply.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
         }
         if (!request.isValid()) {
@@ -65,7 +73,7 @@ final class ApiTable {
             if (api != null) {
                 reply.apiKeys().add(range(key, api.versionMin(), api.versionMax()));
             } else if (OF_CONNECTION.contains(key)) {
-                reply.apiKeys().add(range(key, key.oldestVersion(), key.latestVersion()));
+                reply.apiKeys().add(range(key, key.oldestVersion(), newestOf(key)));
             }
         }
         return withFeatures(reply);

@@ -49,7 +49,7 @@ public final class KafkaListener implements KafkaFrontEnd {
     private static final System.Logger LOG = System.getLogger(KafkaListener.class.getName());
 
     /** The version in the root POM. */
-    private static final String KAFKA_VERSION = "4.3.2";
+    private static final String KAFKA_VERSION = "4.4.0";
 
     private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
     private volatile KafkaVerticle.@Nullable Shared shared;

@@ -215,7 +215,7 @@ final class RequestRunner {
             throw new InvalidRequestException("got the unknown API key " + id);
         }
         ApiKeys key = ApiKeys.forId(id);
-        boolean isKnown = key.isVersionSupported(version);
+        boolean isKnown = key.oldestVersion() <= version && version <= ApiTable.newestOf(key);
         if (!isKnown && key != ApiKeys.API_VERSIONS) {
             throw new InvalidRequestException(unsupported(key, version));
         }
@@ -233,6 +233,10 @@ final class RequestRunner {
             var header = new RequestHeaderData(reader, headerVersion);
             if (header.clientId() == null) {
                 header.setClientId("");
+            }
+            if (!isKnown) {
+                // Every client can read a refusal in this version.
+                header.setRequestApiVersion((short) 0);
             }
             AbstractRequest body =
                     isKnown

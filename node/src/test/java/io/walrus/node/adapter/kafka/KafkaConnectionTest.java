@@ -76,6 +76,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The listener's connections, with handlers that the test completes and a clock that it moves. */
@@ -510,10 +511,12 @@ class KafkaConnectionTest {
         assertClosed(client, "more than 32768 fields");
     }
 
-    @Test
-    void newerClientLearnsTheVersionsOfApiVersions() throws Exception {
+    /** Kafka's classes can parse version 5, but not version 99. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0005", "0063"})
+    void newerClientLearnsTheVersionsOfApiVersions(String version) throws Exception {
         RawKafkaClient client = connect();
-        client.write(HexFormat.of().parseHex("0000000b0012006300000007ffff00"));
+        client.write(HexFormat.of().parseHex("0000000b0012" + version + "00000007ffff00"));
 
         ByteBuffer reply = client.readFrame();
 
@@ -521,6 +524,8 @@ class KafkaConnectionTest {
         assertThat(reply.getShort()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
         assertThat(reply.getInt()).as("listed APIs").isOne();
         assertThat(reply.getShort()).isEqualTo(ApiKeys.API_VERSIONS.id);
+        assertThat(reply.getShort()).as("oldest version").isZero();
+        assertThat(reply.getShort()).as("newest version").isEqualTo((short) 4);
         assertThat(
                         client.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
                                 .apiKeys())

@@ -42,14 +42,12 @@ public record ShareSettings(
     private static ShareSettings of(Map<String, String> configs, List<String> topics) {
         var parsed = new GroupConfig(configs);
         return new ShareSettings(
-                parsed.shareSessionTimeoutMs(),
-                parsed.shareHeartbeatIntervalMs(),
-                parsed.shareRecordLockDurationMs(),
-                parsed.sharePartitionMaxRecordLocks(),
-                parsed.shareRenewAcknowledgeEnable(),
-                configs.containsKey(GroupConfig.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)
-                        ? OptionalInt.of(parsed.shareDeliveryCountLimit())
-                        : OptionalInt.empty(),
+                parsed.getInt(GroupConfig.SHARE_SESSION_TIMEOUT_MS_CONFIG),
+                parsed.getInt(GroupConfig.SHARE_HEARTBEAT_INTERVAL_MS_CONFIG),
+                parsed.getInt(GroupConfig.SHARE_RECORD_LOCK_DURATION_MS_CONFIG),
+                parsed.getInt(GroupConfig.SHARE_PARTITION_MAX_RECORD_LOCKS_CONFIG),
+                parsed.getBoolean(GroupConfig.SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG),
+                parsed.shareDeliveryCountLimit().map(OptionalInt::of).orElse(OptionalInt.empty()),
                 parsed.getString(GroupConfig.SHARE_AUTO_OFFSET_RESET_CONFIG),
                 topics);
     }

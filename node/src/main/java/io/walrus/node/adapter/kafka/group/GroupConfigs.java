@@ -48,7 +48,7 @@ import org.apache.kafka.coordinator.group.modern.share.ShareGroupConfig;
  */
 public final class GroupConfigs {
 
-    /** The others belong to kinds of groups that Walrus lacks. */
+    /** The others belong to streams groups, or name the dead-letter topic of a share group. */
     private static final List<String> NAMES =
             GroupConfig.configNames().stream()
                     .filter(name -> name.startsWith("consumer.") || isForShareGroups(name))
@@ -177,8 +177,7 @@ public final class GroupConfigs {
         if (!NAMES.contains(name)) {
             String why =
                     GroupConfig.configNames().contains(name)
-                            ? "Walrus does not support %s groups, so %s would have no effect"
-                                    .formatted(name.substring(0, name.indexOf('.')), name)
+                            ? whyUnsupported(name)
                             : "unknown group config " + name;
             throw new InvalidConfigurationException(
                     why + "; the group configs are " + String.join(", ", NAMES));
@@ -200,6 +199,15 @@ public final class GroupConfigs {
                             .formatted(name, ISOLATION, value));
         }
         return parsed;
+    }
+
+    private static String whyUnsupported(String name) {
+        String reason =
+                name.startsWith("errors.deadletterqueue.")
+                        ? "a work queue keeps its own dead letters"
+                        : "Walrus does not support %s groups"
+                                .formatted(name.substring(0, name.indexOf('.')));
+        return "%s, so %s would have no effect".formatted(reason, name);
     }
 
     /** Kafka's own message only names a broker config, which Walrus does not show. */
@@ -310,7 +318,7 @@ public final class GroupConfigs {
         private final Map<String, Map<String, String>> applied = new HashMap<>();
 
         Manager(OffsetsState state) {
-            super(Map.of(), ShardFactory.CONFIG, SHARE_GROUPS);
+            super(ShardFactory.CONFIG, SHARE_GROUPS);
             this.state = state;
         }
 

@@ -64,13 +64,14 @@ final class MemberApis {
             // Clients do not expect TOPIC_AUTHORIZATION_FAILED here.
             throw request.rights().refusalOnGroup(Operation.READ, data.groupId());
         }
+        // The last argument says that no streams group has a topology to clean up first.
         Supplier<CompletionStage<JoinGroupResponseData>> join =
                 () ->
                         shard.await(
                                 response ->
                                         shard.kafka()
                                                 .classicGroupJoin(
-                                                        request.context(), data, response));
+                                                        request.context(), data, response, true));
         CompletionStage<JoinGroupResponseData> joined = shard.tasks().joining(data.groupId(), join);
         return shard.memory()
                 .reserve(

@@ -368,9 +368,9 @@ final class Shard {
 
     /** Runs a JoinGroup or SyncGroup, whose response may wait for the other members. */
     <T> CompletionStage<T> await(
-            Function<CompletableFuture<T>, CoordinatorResult<Void, CoordinatorRecord>> operation) {
+            Function<CompletableFuture<T>, CoordinatorResult<?, CoordinatorRecord>> operation) {
         var response = new CompletableFuture<T>();
-        CoordinatorResult<Void, CoordinatorRecord> result = operation.apply(response);
+        CoordinatorResult<?, CoordinatorRecord> result = operation.apply(response);
         waiting.put(response, true);
         store(result)
                 .whenComplete(

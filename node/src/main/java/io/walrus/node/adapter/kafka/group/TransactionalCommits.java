@@ -71,7 +71,7 @@ final class TransactionalCommits {
     /** As in Kafka, a request without any usable partition does not open a transaction. */
     private CompletionStage<TxnOffsetCommitResponseData> enlistAndCommit(
             Shard shard, KafkaRequest request, TransactionalProducer producer) {
-        var refusal = new TxnOffsetCommitResponse.Builder();
+        var refusal = TxnOffsetCommitResponse.newBuilder(false);
         for (var topic : request.data(TxnOffsetCommitRequestData.class).topics()) {
             OffsetApis.Found found =
                     offsets.find(topic.name(), Uuid.ZERO_UUID, request.rights()::mayRead);
@@ -81,7 +81,7 @@ final class TransactionalCommits {
                     return shard.enlist(producer, request.version() >= VERSION_THAT_JOINS)
                             .thenCompose(enlisted -> commit(shard, request, enlisted));
                 }
-                refusal.addPartition(topic.name(), sent.partitionIndex(), error);
+                refusal.addPartition(Uuid.ZERO_UUID, topic.name(), sent.partitionIndex(), error);
             }
         }
         return CompletableFuture.completedStage(refusal.build().data());
@@ -111,10 +111,14 @@ final class TransactionalCommits {
         requireRights(shard, request, data);
         // For a producer outside any group, Kafka would only create a group that nothing accounts
         // for.
-        if (data.generationId() >= 0 || shard.stored().contains(data.groupId())) {
+        if (data.generationIdOrMemberEpoch() >= 0 || shard.stored().contains(data.groupId())) {
+            // Kafka compares an older epoch with each partition's assignment, by the topic's id.
+            for (TxnOffsetCommitRequestTopic topic : data.topics()) {
+                topic.setTopicId(offsets.find(topic.name(), Uuid.ZERO_UUID, name -> true).id());
+            }
             shard.kafka().commitTransactionalOffset(request.context(), data);
         }
-        var response = new TxnOffsetCommitResponse.Builder();
+        var response = TxnOffsetCommitResponse.newBuilder(false);
         var accepted = new ArrayList<CommittedOffset>();
         for (TxnOffsetCommitRequestTopic topic : data.topics()) {
             OffsetApis.Found found =
@@ -122,7 +126,7 @@ final class TransactionalCommits {
             for (TxnOffsetCommitRequestPartition sent : topic.partitions()) {
                 String text = Objects.requireNonNullElse(sent.committedMetadata(), "");
                 Errors error = found.errorOfCommit(sent.partitionIndex(), text);
-                response.addPartition(topic.name(), sent.partitionIndex(), error);
+                response.addPartition(Uuid.ZERO_UUID, topic.name(), sent.partitionIndex(), error);
                 if (error == Errors.NONE) {
                     accepted.add(
                             new CommittedOffset(
@@ -152,7 +156,7 @@ final class TransactionalCommits {
             Shard shard, KafkaRequest request, TxnOffsetCommitRequestData data) {
         String group = data.groupId();
         boolean locksMembersOut =
-                data.generationId() < 0
+                data.generationIdOrMemberEpoch() < 0
                         && request.rights().isToken()
                         && !request.rights().mayAdministerAll()
                         && shard.topicsOf(group).isEmpty()

@@ -51,6 +51,24 @@ final class ConsumerProtocolTest {
     }
 
     @Test
+    void transactionMayCommitWithAnOlderEpochOnlyForAPartitionThatTheMemberHasKept() {
+        var first = send(join("a").setSubscribedTopicNames(List.of("orders")));
+        broker.pass(1_000);
+        send(join("b").setSubscribedTopicNames(List.of("orders")));
+        List<Integer> kept = partitions(send(next(first)));
+        var owned =
+                new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                        .setTopicId(idOf("orders"))
+                        .setPartitions(kept);
+        assertThat(send(next(first).setTopicPartitions(List.of(owned))).memberEpoch())
+                .isGreaterThan(first.memberEpoch());
+
+        assertThat(commitInTransaction(first, kept.getFirst())).isEqualTo(Errors.NONE);
+        assertThat(commitInTransaction(first, 1 - kept.getFirst()))
+                .isEqualTo(Errors.ILLEGAL_GENERATION);
+    }
+
+    @Test
     void membersCountTowardsTheirLimitUntilTheyLeave() {
         send(join("a").setSubscribedTopicNames(List.of("orders")));
         var second = send(join("b").setSubscribedTopicNames(List.of("orders")));
@@ -185,6 +203,17 @@ final class ConsumerProtocolTest {
 
     private Errors error(ConsumerGroupHeartbeatRequestData request) {
         return Errors.forCode(send(request).errorCode());
+    }
+
+    private Errors commitInTransaction(ConsumerGroupHeartbeatResponseData member, int partition) {
+        var commits =
+                new TransactionalCommits(broker.coordinators, broker.offsets, broker.node.metadata);
+        var request =
+                TransactionalCommitsTest.request(1, "orders", partition, 6)
+                        .setMemberId(member.memberId())
+                        .setGenerationIdOrMemberEpoch(member.memberEpoch());
+        var reply = broker.send(commits::commit, request, 5).join();
+        return Errors.forCode(reply.topics().getFirst().partitions().getFirst().errorCode());
     }
 
     private Uuid idOf(String topic) {

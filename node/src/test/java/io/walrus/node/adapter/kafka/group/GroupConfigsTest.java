@@ -98,6 +98,7 @@ final class GroupConfigsTest {
         "SET, share.partition.max.record.locks, 9999, 'must be between 100 and 4000, got 9999'",
         "SET, share.heartbeat.interval.ms, 10, 'must be between 5000 and 15000, got 10'",
         "SET, streams.num.standby.replicas, 1, Walrus does not support streams groups",
+        "SET, errors.deadletterqueue.topic.name, dlq.a, a work queue keeps its own dead letters",
         "SET, retention.ms, 1, unknown group config retention.ms",
         "SET, consumer.session.timeout.ms, 100, 'must be between 45000 and 60000, got 100'",
         "SET, consumer.assignment.interval.ms, 99999, 'must be between 0 and 15000, got 99999'",

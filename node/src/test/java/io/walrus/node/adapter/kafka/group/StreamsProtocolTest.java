@@ -43,7 +43,13 @@ final class StreamsProtocolTest {
                                 StringDeserializer.class));
         var application =
                 new StreamsRebalanceData(
-                        UUID.randomUUID(), Optional.empty(), Optional.empty(), Map.of(), Map.of());
+                        UUID.randomUUID(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Map.of(),
+                        Map.of(),
+                        Map::of,
+                        Map::of);
         var text = new StringDeserializer();
         var consumer = new AsyncKafkaConsumer<>(config, text, text, Optional.of(application));
         try {

@@ -138,13 +138,15 @@ final class TransactionalCommitsTest {
     @Test
     void onlyACurrentMemberMayCommit() {
         var member = broker.joinAndSync();
-        var request = request(1, "orders", 0, 6).setGenerationId(member.generationId());
+        var request =
+                request(1, "orders", 0, 6).setGenerationIdOrMemberEpoch(member.generationId());
 
         assertThat(send(request.setMemberId("stranger"))).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
-        assertThat(send(request.setMemberId(member.memberId()).setGenerationId(0)))
+        assertThat(send(request.setMemberId(member.memberId()).setGenerationIdOrMemberEpoch(0)))
                 .isEqualTo(Errors.ILLEGAL_GENERATION);
         assertThat(stable()).isEqualTo(-1L);
-        assertThat(send(request.setGenerationId(member.generationId()))).isEqualTo(Errors.NONE);
+        assertThat(send(request.setGenerationIdOrMemberEpoch(member.generationId())))
+                .isEqualTo(Errors.NONE);
     }
 
     @Test
