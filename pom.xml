@@ -129,7 +129,7 @@
       outgrowing the initial metaspace, causes full collections.
     -->
     <surefire.spaces>-XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</surefire.spaces>
-    <!-- .ci/run turns on huge pages where the system offers them. -->
+    <!-- .ci/steps.sh turns on huge pages where the system offers them. -->
     <surefire.pages />
     <!-- .ci/deep makes the JVM believe that it has more processors. -->
     <surefire.processors />

@@ -13,6 +13,13 @@ PATH=$PATH:$cache/seaweedfs-$seaweedfs/bin:$cache/bin
 # By default, Maven compiles a module again whenever it has just packaged one of its dependencies.
 already_compiled=-Dmaven.compiler.useIncrementalCompilation=false
 
+# Huge pages spare the compiler, the linter and the tests most page faults. Only Linux has this option.
+huge_pages=
+if grep -qsF '[madvise]' /sys/kernel/mm/transparent_hugepage/enabled; then
+  huge_pages=-XX:+UseTransparentHugePages
+fi
+export MAVEN_OPTS="$huge_pages ${MAVEN_OPTS:-}"
+
 fail() {
   echo "error: $*" >&2
   exit 1
@@ -68,7 +75,7 @@ maven_tests() {
   local results
   results=$(mktemp "$work/$step.XXXXXX.tsv")
   mvn -B -ntp -Dwalrus.results="$results" -Dwalrus.released.dir="$cache/released" \
-    -Dwalrus.hangMinutes="$hang_minutes" "$@"
+    -Dwalrus.hangMinutes="$hang_minutes" -Dsurefire.pages="$huge_pages" "$@"
   summary check "$results" "$root/.ci/allowed-skips.txt"
 }
 
