@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import io.walrus.it.history.HistoryChecker;
 import io.walrus.it.simulation.Features.Feature;
+import io.walrus.it.simulation.Network.Port;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.HealthCode;
 import io.walrus.wal.Backend;
@@ -174,6 +175,43 @@ final class LastingFaultRun {
         checkService(Set.of(node), NODE_CODES, PROBING_MILLIS);
     }
 
+    /** Slows what the metadata leader hears, so that its peers lose their leases and their work. */
+    void holdDeafMetadataLeaderWhileTheLoadGrows() {
+        awaitStarted();
+        int leader = cluster.metadataLeader();
+        load.setBytesPerSecond(2 * load.bytesPerSecond());
+        holdAndHeal(LinkFault.incoming(cluster, leader, new Network.Fault.Slow(800)));
+    }
+
+    /** Slows the link from a follower to the metadata leader. */
+    void holdOneSlowLink(int millis, Port... ports) {
+        awaitStarted();
+        holdAndHeal(slowLinkToMetadataLeader(millis, ports));
+    }
+
+    /** Likewise for the Raft port alone, just as the metadata leader gets the whole load. */
+    void holdOneSlowLinkOfABusyNode() {
+        awaitStarted();
+        loadOnly(Role.METADATA_LEADER);
+        holdAndHeal(slowLinkToMetadataLeader(300, Port.RAFT));
+    }
+
+    private LinkFault slowLinkToMetadataLeader(int millis, Port... ports) {
+        return new LinkFault(
+                nodeWith(Role.FOLLOWER, Set.of()),
+                List.of(cluster.metadataLeader()),
+                new Network.Fault.Slow(millis),
+                LinkFault.Direction.OUTGOING,
+                List.of(ports));
+    }
+
+    private void holdAndHeal(LinkFault links) {
+        hold(links);
+        time.note("the fault ends");
+        cluster.network.heal();
+        awaitEvenLeaders();
+    }
+
     /** A second crash or pause must not find the node leading again. */
     void failOnce(boolean crashes) {
         awaitStarted();
@@ -298,7 +336,7 @@ final class LastingFaultRun {
     private Set<Integer> blamedEnd(LinkFault link) {
         List<Integer> ends = List.of(link.node(), link.peers().get(0));
         boolean isUsed =
-                link.ports().contains(Network.Port.DATA) || ends.contains(cluster.metadataLeader());
+                link.ports().contains(Port.DATA) || ends.contains(cluster.metadataLeader());
         return ends.stream()
                 .filter(cluster.excluded()::contains)
                 .findFirst()
@@ -354,7 +392,7 @@ final class LastingFaultRun {
             time.afterMillis(STALL_MILLIS, () -> node(node).setSyncMillis(0));
         } else {
             describe("the data links of node %d stall".formatted(node));
-            cluster.network.impairFrom(node, new Network.Fault.Blocked(), Network.Port.DATA);
+            cluster.network.impairFrom(node, new Network.Fault.Blocked(), Port.DATA);
             time.afterMillis(STALL_MILLIS, cluster.network::heal);
         }
         checkNothingMoves();

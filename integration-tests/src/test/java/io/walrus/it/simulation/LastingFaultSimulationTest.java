@@ -64,6 +64,24 @@ final class LastingFaultSimulationTest {
                 });
     }
 
+    @Test
+    @Tag("slow")
+    void workThatASlowMetadataLeaderHasTakenFromItsPeersIsNoExcuse() {
+        assertPasses(3, 3, LastingFaultRun::holdDeafMetadataLeaderWhileTheLoadGrows);
+    }
+
+    @Test
+    @Tag("slow")
+    void loadIsNoExcuseForASingleSlowRaftLink() {
+        assertPasses(3, 3, LastingFaultRun::holdOneSlowLinkOfABusyNode);
+    }
+
+    @Test
+    @Tag("slow")
+    void nodeThatLostItsLeaseOnOneSlowLinkReturnsSoonAfterTheRepair() {
+        assertPasses(3, 3, run -> run.holdOneSlowLink(2_000, Network.Port.values()));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Tag("slow")

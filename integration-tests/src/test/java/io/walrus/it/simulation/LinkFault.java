@@ -24,6 +24,11 @@ record LinkFault(
                 List.of(Port.values()));
     }
 
+    static LinkFault incoming(Cluster cluster, int node, Fault fault) {
+        return new LinkFault(
+                node, peersOf(cluster, node), fault, Direction.INCOMING, List.of(Port.values()));
+    }
+
     /** Draws a fault of all links of a node, or of only one. */
     static LinkFault draw(Cluster cluster, int node, boolean isOneLink) {
         Timeline time = cluster.time;

@@ -141,6 +141,16 @@ final class Diagnosis {
                         .anyMatch(one -> one.touches(node) && !nodes.contains(one.otherEnd(node)));
     }
 
+    /** Whether probes are late with more than one peer, as when the node's own network is full. */
+    boolean hasSeveralBadLinks(int node) {
+        return links.stream()
+                        .filter(link -> link.isProbe() && link.touches(node))
+                        .map(link -> link.otherEnd(node))
+                        .distinct()
+                        .count()
+                > 1;
+    }
+
     private List<Delay> linksBlamedOnSelf() {
         var left = new ArrayList<>(links);
         while (!left.isEmpty()) {
@@ -196,14 +206,25 @@ final class Diagnosis {
      */
     private boolean isExplainedByLoad(Delay link) {
         int peer = link.otherEnd(self.node());
-        return self.has(Flag.BUSY)
-                || (reportOf(peer).has(Flag.BUSY)
+        return mayCause(self, link)
+                || (mayCause(reportOf(peer), link)
                         && links.stream()
                                 .noneMatch(
                                         one ->
                                                 one.grade().isAtLeast(Grade.SLOW)
                                                         && one.touches(self.node())
                                                         && !one.touches(peer)));
+    }
+
+    /**
+     * Whether the load at one end of a link may cause its delays. The Raft port carries no entries,
+     * so a load cannot delay it for only one peer. And if most nodes have lost their leases, the
+     * metadata leader's load is an effect of its delays, because it has inherited their work.
+     */
+    private boolean mayCause(Report end, Delay link) {
+        return end.has(Flag.BUSY)
+                && (link.kind() != Kind.RAFT || hasSeveralBadLinks(end.node()))
+                && (!end.has(Flag.METADATA_LEADER) || live.size() > members.size() / 2);
     }
 
     /** Such pauses have already lasted, so the delays that they cause need not. */

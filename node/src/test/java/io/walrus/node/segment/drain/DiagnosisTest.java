@@ -21,6 +21,7 @@ final class DiagnosisTest {
 
     private final Map<Integer, Report> reports = new TreeMap<>();
     private final Set<Integer> draining = new HashSet<>();
+    private final Set<Integer> leaseless = new HashSet<>();
 
     @Test
     void singleLinkIsBlamedOnADrainedEndOrElseNotOnTheMetadataLeader() {
@@ -46,6 +47,29 @@ final class DiagnosisTest {
         assertThat(sickAmong(3)).isEmpty();
         link(3, 1, Grade.BROKEN);
         assertThat(sickAmong(3)).containsExactly(3);
+    }
+
+    @Test
+    void busyNodeExplainsASlowRaftLinkOnlyIfAnotherOfItsLinksIsLateToo() {
+        flag(1, Flag.BUSY);
+        report(3).faults().add(new Report.Fault(1, Report.Kind.RAFT, Grade.SLOW));
+        assertThat(sickAmong(5)).containsExactly(3);
+        flag(3, Flag.BUSY);
+        assertThat(sickAmong(5)).containsExactly(3);
+        link(2, 1, Grade.DOUBTFUL);
+        assertThat(sickAmong(5)).isEmpty();
+    }
+
+    @Test
+    void loadExcusesTheMetadataLeaderOnlyWhileAMajorityHasLeases() {
+        flag(1, Flag.BUSY);
+        flag(1, Flag.METADATA_LEADER);
+        link(2, 1, Grade.SLOW);
+        link(3, 1, Grade.SLOW);
+        leaseless.add(2);
+        assertThat(sickAmong(3)).isEmpty();
+        leaseless.add(3);
+        assertThat(sickAmong(3)).containsExactly(1);
     }
 
     @Test
@@ -207,7 +231,9 @@ final class DiagnosisTest {
 
     private Optional<Finding> findingOf(int node) {
         Set<Integer> members = reports.keySet();
-        return new Diagnosis(report(node), reports, members, members, draining)
+        var live = new HashSet<>(members);
+        live.removeAll(leaseless);
+        return new Diagnosis(report(node), reports, members, live, draining)
                 .finding(Optional.empty());
     }
 
