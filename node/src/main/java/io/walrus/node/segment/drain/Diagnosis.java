@@ -141,16 +141,6 @@ final class Diagnosis {
                         .anyMatch(one -> one.touches(node) && !nodes.contains(one.otherEnd(node)));
     }
 
-    /** Whether probes are late with more than one peer, as when the node's own network is full. */
-    boolean hasSeveralBadLinks(int node) {
-        return links.stream()
-                        .filter(link -> link.isProbe() && link.touches(node))
-                        .map(link -> link.otherEnd(node))
-                        .distinct()
-                        .count()
-                > 1;
-    }
-
     private List<Delay> linksBlamedOnSelf() {
         var left = new ArrayList<>(links);
         while (!left.isEmpty()) {
@@ -206,8 +196,8 @@ final class Diagnosis {
      */
     private boolean isExplainedByLoad(Delay link) {
         int peer = link.otherEnd(self.node());
-        return mayCause(self, link)
-                || (mayCause(reportOf(peer), link)
+        return hasExcusingLoad(self)
+                || (hasExcusingLoad(reportOf(peer))
                         && links.stream()
                                 .noneMatch(
                                         one ->
@@ -217,14 +207,12 @@ final class Diagnosis {
     }
 
     /**
-     * Whether the load at one end of a link may cause its delays. The Raft port carries no entries,
-     * so a load cannot delay it for only one peer. And if most nodes have lost their leases, the
-     * metadata leader's load is an effect of its delays, because it has inherited their work.
+     * If most nodes have lost their leases, the metadata leader has inherited their work. Its load
+     * is then an effect of its delays.
      */
-    private boolean mayCause(Report end, Delay link) {
-        return end.has(Flag.BUSY)
-                && (link.kind() != Kind.RAFT || hasSeveralBadLinks(end.node()))
-                && (!end.has(Flag.METADATA_LEADER) || live.size() > members.size() / 2);
+    private boolean hasExcusingLoad(Report node) {
+        return node.has(Flag.BUSY)
+                && (!node.has(Flag.METADATA_LEADER) || live.size() > members.size() / 2);
     }
 
     /** Such pauses have already lasted, so the delays that they cause need not. */

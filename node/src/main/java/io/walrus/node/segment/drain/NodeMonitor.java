@@ -267,7 +267,7 @@ public final class NodeMonitor implements MaintainedPart {
                             diagnosis.hasDelaysBeyond(drainedMillis.keySet()),
                             diagnosis.isReplaceable(),
                             network.isNotable(),
-                            network.hasDropped() && diagnosis.hasSeveralBadLinks(self.nodeId()));
+                            network.hasDropped() && !hasOneBadLink(now));
         }
     }
 
@@ -346,6 +346,16 @@ public final class NodeMonitor implements MaintainedPart {
         return load.explainsDelays(now) || now < excusedUntilMillis;
     }
 
+    /**
+     * Whether the trouble is in a single link. A load cannot cause that, because the Raft port
+     * carries no entries, and a full network or processor would strain the other links too.
+     */
+    private boolean hasOneBadLink(long now) {
+        List<Link> strained =
+                links.values().stream().filter(link -> link.wasJustStrained(now)).toList();
+        return strained.size() == 1 && strained.getFirst().raft.grade(now) != Grade.GOOD;
+    }
+
     private Report ownReport(Work work, long now) {
         Optional<Finding> verdict = store.sickNodes().findingOf(self.nodeId());
         boolean hasSlowSyncs = store.syncTimes().isSlowInUse();
@@ -375,7 +385,8 @@ public final class NodeMonitor implements MaintainedPart {
             case METADATA_LEADER -> gossip.isMetadataLeader();
             case RECONNECTING -> now - heardMillis >= CUT_OFF_MILLIS || now < reconnectedMillis;
             case BUSY ->
-                    Stream.of(network, disk, requests).anyMatch(load -> isExcusedBy(load, now))
+                    (Stream.of(network, disk, requests).anyMatch(load -> isExcusedBy(load, now))
+                                    && !hasOneBadLink(now))
                             || (hasSlowSyncs && pauses.grade(now) != Grade.SLOW);
             case ALERT -> wasAnyJustLate(now);
             case SLOW_SYNCS -> hasSlowSyncs;

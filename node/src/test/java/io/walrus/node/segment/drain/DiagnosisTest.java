@@ -50,17 +50,6 @@ final class DiagnosisTest {
     }
 
     @Test
-    void busyNodeExplainsASlowRaftLinkOnlyIfAnotherOfItsLinksIsLateToo() {
-        flag(1, Flag.BUSY);
-        report(3).faults().add(new Report.Fault(1, Report.Kind.RAFT, Grade.SLOW));
-        assertThat(sickAmong(5)).containsExactly(3);
-        flag(3, Flag.BUSY);
-        assertThat(sickAmong(5)).containsExactly(3);
-        link(2, 1, Grade.DOUBTFUL);
-        assertThat(sickAmong(5)).isEmpty();
-    }
-
-    @Test
     void loadExcusesTheMetadataLeaderOnlyWhileAMajorityHasLeases() {
         flag(1, Flag.BUSY);
         flag(1, Flag.METADATA_LEADER);
