@@ -88,7 +88,8 @@ final class MetadataApi {
         ClusterMetadata view = services.metadata().view();
         Brokers brokers = services.brokers(request);
         Brokers.Listing listing = brokers.listing(view, isCurrent);
-        List<Node> live = listing.all();
+        // The listing also has drained or stopped nodes that producers have yet to leave.
+        List<Node> live = isCurrent ? brokers.all(view) : listing.all();
         boolean listsFenced = request.data(DescribeClusterRequestData.class).includeFencedBrokers();
         for (Node broker : listsFenced ? brokers.members(view) : live) {
             reply.brokers()
