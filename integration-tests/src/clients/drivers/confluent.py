@@ -87,7 +87,9 @@ def describe(topic, group):
 def list_names():
     def on_error(error):
         if error.code() == KafkaError._AUTHENTICATION:
-            raise KafkaException(error)
+            print(error, file=sys.stderr, flush=True)
+            # In an orderly exit, the client would wait for its unanswered request.
+            os._exit(1)
 
     # librdkafka retries a failed authentication for ever, and reports it only to this callback.
     admin = AdminClient(CONFIG | {"error_cb": on_error})
