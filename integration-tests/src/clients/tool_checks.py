@@ -126,7 +126,7 @@ class KafkaTools:
         return run(self.command(cluster, tool, *arguments), stdin=stdin)
 
     def command(self, cluster, tool, *arguments):
-        main = "kafka.admin.ConfigCommand" if tool == "ConfigCommand" else f"org.apache.kafka.tools.{tool}"
+        main = f"org.apache.kafka.tools.{tool}"
         command = [*self.java, main, "--bootstrap-server", cluster.bootstrap, *arguments]
         if not cluster.password:
             return command
