@@ -175,8 +175,8 @@ final class LastingFaultRun {
         checkService(Set.of(node), NODE_CODES, PROBING_MILLIS);
     }
 
-    /** Slows what the metadata leader hears, so that its peers lose their leases and their work. */
-    void holdDeafMetadataLeaderWhileTheLoadGrows() {
+    /** Slows the links to the metadata leader, so that its peers lose their leases and work. */
+    void holdSlowMetadataLeaderWhileTheLoadGrows() {
         awaitStarted();
         int leader = cluster.metadataLeader();
         load.setBytesPerSecond(2 * load.bytesPerSecond());

@@ -67,7 +67,7 @@ final class LastingFaultSimulationTest {
     @Test
     @Tag("slow")
     void workThatASlowMetadataLeaderHasTakenFromItsPeersIsNoExcuse() {
-        assertPasses(3, 3, LastingFaultRun::holdDeafMetadataLeaderWhileTheLoadGrows);
+        assertPasses(3, 3, LastingFaultRun::holdSlowMetadataLeaderWhileTheLoadGrows);
     }
 
     @Test
