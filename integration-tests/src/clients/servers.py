@@ -5,6 +5,7 @@ import contextlib
 import hashlib
 import hmac
 import json
+import re
 import secrets
 import subprocess
 from collections.abc import Mapping, Sequence
@@ -163,8 +164,8 @@ class Walrus:
 
     def await_settled(self, brokers: Sequence[Server]) -> None:
         # Until both followers vote, a crash would stop the cluster instead of causing a failover.
-        eventually(lambda: attempt([*self.cli(brokers[0]), "cluster", "nodes"]).stdout.split().count("voter"), 2,
-                   TIMEOUT_SECONDS)
+        command = [*self.cli(brokers[0]), "cluster", "nodes"]
+        eventually(lambda: len(re.findall(r"\bvoter\b", attempt(command).stdout)), 2, TIMEOUT_SECONDS)
 
 
 def tokens_file(users: Mapping[str, str]) -> dict[str, object]:
