@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -94,8 +95,20 @@ public final class TopicChanges {
         this.sickNodes = sickNodes;
     }
 
+    /**
+     * Returns the nodes that may get new partitions. A node is sick only while a majority is well,
+     * so a sick node that knows of fewer live ones has missed their return.
+     */
     public Set<Integer> liveNodes() {
-        return liveNodes.get();
+        Set<Integer> live = liveNodes.get();
+        if (sickNodes.own().isEmpty()) {
+            return live;
+        }
+        ClusterMetadata view = metadata.view();
+        var well = new TreeSet<>(view.nodes().keySet());
+        well.removeIf(node -> view.isDraining(node) || sickNodes.of(node).isPresent());
+        long known = live.stream().filter(well::contains).count();
+        return known > view.nodes().size() / 2 ? live : well;
     }
 
     public int topicsMax() {
@@ -197,10 +210,9 @@ public final class TopicChanges {
 
     private MetadataCommand creation(String topic, int nextInRotation) {
         ClusterMetadata view = metadata.view();
-        int leader = QueueLeaders.preferred(view, topic, liveNodes.get()).orElse(nextInRotation);
+        int leader = QueueLeaders.preferred(view, topic, liveNodes()).orElse(nextInRotation);
         Placement placement =
-                ReplicaPlacement.first(
-                        view, view.inheritedReplicas(topic), leader, liveNodes.get());
+                ReplicaPlacement.first(view, view.inheritedReplicas(topic), leader, liveNodes());
         return new MetadataCommand.CreateTopic(
                 topic, filledUp(placement, view.inheritedReplicas(topic)));
     }
@@ -235,7 +247,7 @@ public final class TopicChanges {
 
     /** The next leader in rotation, counting creations that are still in flight. */
     private synchronized OptionalInt beginCreation() {
-        Set<Integer> live = sickNodes.withRoom(liveNodes.get());
+        Set<Integer> live = sickNodes.withRoom(liveNodes());
         OptionalInt leader =
                 creations == 0
                         ? LeaderRotation.initial(metadata.view(), live)

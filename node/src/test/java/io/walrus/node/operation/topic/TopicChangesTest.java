@@ -2,6 +2,7 @@ package io.walrus.node.operation.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.NodeMetadata;
@@ -9,11 +10,14 @@ import io.walrus.node.segment.FakeMetadata;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Shares;
 import io.walrus.node.task.SickNodes;
+import io.walrus.node.task.Sickness;
 import io.walrus.node.task.SystemScheduler;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -25,11 +29,13 @@ import org.junit.jupiter.api.Test;
 class TopicChangesTest {
 
     private final FakeMetadata metadata = new FakeMetadata();
+    private final SickNodes sickNodes = new SickNodes();
+    private final Set<Integer> notLive = new HashSet<>();
     private final TopicChanges changes =
             new TopicChanges(
                     metadata,
                     this::live,
-                    new SickNodes(),
+                    sickNodes,
                     1_000,
                     new SystemScheduler("test-timer"),
                     new ChangeWarnings(partition -> CompletableFuture.completedStage(0L)));
@@ -46,7 +52,7 @@ class TopicChangesTest {
 
     private Set<Integer> live() {
         return IntStream.rangeClosed(1, 3)
-                .filter(id -> !metadata.view().isDraining(id))
+                .filter(id -> !metadata.view().isDraining(id) && !notLive.contains(id))
                 .boxed()
                 .collect(Collectors.toSet());
     }
@@ -61,6 +67,21 @@ class TopicChangesTest {
         return metadata.proposed().stream()
                 .map(command -> ((CreateTopic) command).placement().leader())
                 .toList();
+    }
+
+    /** With only a sick follower, every append would wait for that follower. */
+    @Test
+    void sickNodeDoesNotLeaveOutAPeerThatWasDownWhenItLastHeard() {
+        metadata.apply(new MetadataCommand.UseFeatureLevel(FeatureLevel.NEWEST));
+        metadata.apply(new MetadataCommand.SetReplicas("", 0, 3));
+        notLive.add(1);
+        leadersOf(1);
+        sickNodes.recordOwn(2, Optional.of(new SickNodes.Finding(Sickness.LINK_BROKEN, "", false)));
+        leadersOf(1);
+
+        assertThat(metadata.proposed())
+                .map(command -> Set.copyOf(((CreateTopic) command).placement().replicas()))
+                .containsExactly(Set.of(2, 3), Set.of(1, 3));
     }
 
     @Test
