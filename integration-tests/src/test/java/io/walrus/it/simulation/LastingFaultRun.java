@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import io.walrus.it.history.HistoryChecker;
 import io.walrus.it.simulation.Features.Feature;
+import io.walrus.it.simulation.LinkFault.Direction;
 import io.walrus.it.simulation.Network.Port;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.protocol.HealthCode;
@@ -180,28 +181,38 @@ final class LastingFaultRun {
         awaitStarted();
         int leader = cluster.metadataLeader();
         load.setBytesPerSecond(2 * load.bytesPerSecond());
-        holdAndHeal(LinkFault.incoming(cluster, leader, new Network.Fault.Slow(800)));
+        holdAndHeal(
+                LinkFault.ofAllLinks(
+                        cluster, leader, new Network.Fault.Slow(800), Direction.INCOMING));
     }
 
-    /** Slows the link from a follower to the metadata leader. */
-    void holdOneSlowLink(int millis, Port... ports) {
+    /** Slows one or all of a follower's links so much that it loses its lease. */
+    void holdVerySlowLinks(boolean isOneLink) {
         awaitStarted();
-        holdAndHeal(slowLinkToMetadataLeader(millis, ports));
+        var slow = new Network.Fault.Slow(2_000);
+        holdAndHeal(
+                isOneLink
+                        ? linkToMetadataLeader(slow, Port.values())
+                        : LinkFault.ofAllLinks(
+                                cluster,
+                                nodeWith(Role.FOLLOWER, Set.of()),
+                                slow,
+                                Direction.OUTGOING));
     }
 
-    /** Likewise for the Raft port alone, just as the metadata leader gets the whole load. */
+    /** Slows one Raft link of the metadata leader, just as that node gets the whole load. */
     void holdOneSlowLinkOfABusyNode() {
         awaitStarted();
         loadOnly(Role.METADATA_LEADER);
-        holdAndHeal(slowLinkToMetadataLeader(300, Port.RAFT));
+        holdAndHeal(linkToMetadataLeader(new Network.Fault.Slow(300), Port.RAFT));
     }
 
-    private LinkFault slowLinkToMetadataLeader(int millis, Port... ports) {
+    private LinkFault linkToMetadataLeader(Network.Fault fault, Port... ports) {
         return new LinkFault(
                 nodeWith(Role.FOLLOWER, Set.of()),
                 List.of(cluster.metadataLeader()),
-                new Network.Fault.Slow(millis),
-                LinkFault.Direction.OUTGOING,
+                fault,
+                Direction.OUTGOING,
                 List.of(ports));
     }
 

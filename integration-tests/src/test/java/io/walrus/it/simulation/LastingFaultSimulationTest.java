@@ -76,10 +76,11 @@ final class LastingFaultSimulationTest {
         assertPasses(3, 3, LastingFaultRun::holdOneSlowLinkOfABusyNode);
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
     @Tag("slow")
-    void nodeThatLostItsLeaseOnOneSlowLinkReturnsSoonAfterTheRepair() {
-        assertPasses(3, 3, run -> run.holdOneSlowLink(2_000, Network.Port.values()));
+    void nodeThatLostItsLeaseOnSlowLinksReturnsSoonAfterTheRepair(boolean isOneLink) {
+        assertPasses(3, 3, run -> run.holdVerySlowLinks(isOneLink));
     }
 
     @ParameterizedTest

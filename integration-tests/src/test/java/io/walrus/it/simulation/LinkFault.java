@@ -16,17 +16,12 @@ record LinkFault(
     }
 
     static LinkFault isolation(Cluster cluster, int node) {
-        return new LinkFault(
-                node,
-                peersOf(cluster, node),
-                new Fault.Blocked(),
-                Direction.BOTH,
-                List.of(Port.values()));
+        return ofAllLinks(cluster, node, new Fault.Blocked(), Direction.BOTH);
     }
 
-    static LinkFault incoming(Cluster cluster, int node, Fault fault) {
+    static LinkFault ofAllLinks(Cluster cluster, int node, Fault fault, Direction direction) {
         return new LinkFault(
-                node, peersOf(cluster, node), fault, Direction.INCOMING, List.of(Port.values()));
+                node, peersOf(cluster, node), fault, direction, List.of(Port.values()));
     }
 
     /** Draws a fault of all links of a node, or of only one. */

@@ -386,6 +386,11 @@ public final class SegmentStore {
         return events.appendedBytes();
     }
 
+    /** Whether this node's lease lets it write. */
+    public boolean hasLease() {
+        return lease.hasLease();
+    }
+
     /** The reads and appends that this store has served. */
     public long requestCount() {
         return reads.readCount() + writers.appendCount();
