@@ -186,6 +186,15 @@ final class LastingFaultRun {
                         cluster, leader, new Network.Fault.Slow(800), Direction.INCOMING));
     }
 
+    /** Slows the metadata leader's Raft port so much that no node keeps its lease. */
+    void holdMetadataLeaderThatRenewsNoLease() {
+        awaitStarted();
+        int leader = cluster.metadataLeader();
+        var slow = new Network.Fault.Slow(2_000);
+        List<Integer> peers = LinkFault.isolation(cluster, leader).peers();
+        holdAndHeal(new LinkFault(leader, peers, slow, Direction.OUTGOING, List.of(Port.RAFT)));
+    }
+
     /** Slows one or all of a follower's links so much that it loses its lease. */
     void holdVerySlowLinks(boolean isOneLink) {
         awaitStarted();
@@ -399,8 +408,13 @@ final class LastingFaultRun {
     private void stall(int node) {
         if (time.chance(0.5)) {
             describe("the disk of node %d stalls".formatted(node));
-            node(node).setSyncMillis(STALL_MILLIS);
-            time.afterMillis(STALL_MILLIS, () -> node(node).setSyncMillis(0));
+            // A sync that begins during the stall must end with it.
+            IntStream.iterate(STALL_MILLIS, left -> left >= 0, left -> left - 50)
+                    .forEach(
+                            left ->
+                                    time.afterMillis(
+                                            STALL_MILLIS - left,
+                                            () -> node(node).setSyncMillis(left)));
         } else {
             describe("the data links of node %d stall".formatted(node));
             cluster.network.impairFrom(node, new Network.Fault.Blocked(), Port.DATA);

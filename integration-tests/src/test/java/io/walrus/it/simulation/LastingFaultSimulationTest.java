@@ -72,6 +72,12 @@ final class LastingFaultSimulationTest {
 
     @Test
     @Tag("slow")
+    void retriesOnANodeWithoutALeaseAreNoLoad() {
+        assertPasses(3, 3, LastingFaultRun::holdMetadataLeaderThatRenewsNoLease);
+    }
+
+    @Test
+    @Tag("slow")
     void loadIsNoExcuseForASingleSlowRaftLink() {
         assertPasses(3, 3, LastingFaultRun::holdOneSlowLinkOfABusyNode);
     }

@@ -310,12 +310,12 @@ public final class NodeMonitor implements MaintainedPart {
                 now);
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
-        requests.update(
-                store.requestCount() + peers.forwardedRequests(),
-                peersRate(Work::requestRate, 0.5),
-                isCalm,
-                isLate,
-                now);
+        long requestCount = store.requestCount() + peers.forwardedRequests();
+        if (!store.hasLease()) {
+            // These are mostly retries of the appends that wait for the lease.
+            requests.skipTo(requestCount);
+        }
+        requests.update(requestCount, peersRate(Work::requestRate, 0.5), isCalm, isLate, now);
         var faults = new ArrayList<Fault>();
         links.values().forEach(link -> faults.add(link.work(now)));
         faults.add(new Fault(self.nodeId(), Kind.PAUSES, pauses.grade(now)));
