@@ -186,7 +186,10 @@ final class Diagnosis {
             return true;
         }
         // If a leader is the cause of late appends, its pauses or its probes show that.
-        return (isPausing(self) || (link.to() == self.node() && !keepsUpWith(link.from())))
+        return (isPausing(self)
+                        || (link.to() == self.node()
+                                && !keepsUpWith(link.from())
+                                && !mayLackMetadata()))
                 && !eitherEndHas(link, Flag.RECONNECTING)
                 && !eitherEndHas(link, Flag.CANNOT_WRITE);
     }
@@ -223,6 +226,13 @@ final class Diagnosis {
                                 one ->
                                         one.node() == self.node()
                                                 || one.gradeOf(Kind.PAUSES) == Grade.GOOD);
+    }
+
+    /** A follower confirms a new segment's entries only once it has heard of that segment. */
+    private boolean mayLackMetadata() {
+        return self.faults().stream()
+                .filter(fault -> fault.kind() == Kind.RAFT && reports.containsKey(fault.peer()))
+                .anyMatch(fault -> fault.grade().isAtLeast(Grade.SILENT));
     }
 
     /** At a cluster's limit, some node falls behind first, although it is hardly slower. */

@@ -123,6 +123,19 @@ final class DiagnosisTest {
     }
 
     @Test
+    void followerIsNotBlamedForLateAppendsWhileASickNodeHoldsUpItsMetadata() {
+        for (int node : List.of(1, 2, 3, 5)) {
+            report(node).faults().add(new Report.Fault(4, Report.Kind.RAFT, Grade.BROKEN));
+        }
+        late(1, 3, Report.Kind.APPENDS);
+        late(2, 3, Report.Kind.APPENDS);
+        assertThat(sickAmong(5)).containsExactly(4);
+
+        report(3).faults().clear();
+        assertThat(sickAmong(5)).containsExactly(3, 4);
+    }
+
+    @Test
     void leaderIsNotBlamedForLateAppendsWithoutACauseOfItsOwn() {
         reports.put(3, reportOf(3, 1, 50_000));
         reports.put(1, reportOf(1, 1, 300_000));
