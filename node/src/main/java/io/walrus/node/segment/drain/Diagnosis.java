@@ -228,7 +228,10 @@ final class Diagnosis {
                                                 || one.gradeOf(Kind.PAUSES) == Grade.GOOD);
     }
 
-    /** A follower confirms a new segment's entries only once it has heard of that segment. */
+    /**
+     * Whether a bad Raft link may keep this node from hearing of new segments. It cannot confirm
+     * their entries until it has.
+     */
     private boolean mayLackMetadata() {
         return self.faults().stream()
                 .filter(fault -> fault.kind() == Kind.RAFT && reports.containsKey(fault.peer()))
