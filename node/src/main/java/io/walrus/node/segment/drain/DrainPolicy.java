@@ -61,7 +61,7 @@ final class DrainPolicy {
      * @param hasDelays whether the node has delays, even if they prove nothing yet
      * @param isReplaceable whether a majority serves promptly without it
      * @param hasLoad whether it has enough work for that to matter
-     * @param isThrottled whether it sends much less than it did before, although it has a lease
+     * @param isThrottled whether its own network may be why it sends much less than it did before
      */
     record Symptoms(
             Optional<Finding> finding,

@@ -267,7 +267,7 @@ public final class NodeMonitor implements MaintainedPart {
                             diagnosis.hasDelaysBeyond(drainedMillis.keySet()),
                             diagnosis.isReplaceable(),
                             network.isNotable(),
-                            network.hasDropped() && store.hasLease());
+                            network.hasDropped() && store.hasLease() && !hasOneBadLink(now));
         }
     }
 
