@@ -86,12 +86,13 @@ final class ShardTasks {
     /**
      * Returns the time of day for Kafka's coordinator. Like entries, commits are dated with the
      * later time and expire by the earlier one, so a minority of wrong clocks removes none early.
+     * Nothing expires until the clock has settled, so consumers can return after a long outage.
      */
     long currentTimeMillis() {
         if (!isExpiring) {
             return clock.latestMillis();
         }
-        return clock.isConfirmed() ? clock.earliestMillis() : 0;
+        return clock.isConfirmed() && clock.isSettled() ? clock.earliestMillis() : 0;
     }
 
     /** Returns the longest of the running timeouts of sessions and rebalances, or 0. */

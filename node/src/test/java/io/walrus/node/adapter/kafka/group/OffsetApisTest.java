@@ -179,6 +179,35 @@ final class OffsetApisTest {
     }
 
     @Test
+    void oldOffsetsSurviveTheFirstTenMinutesAfterAStart() {
+        long id = broker.node.topic("orders").id();
+        long committedMillis = broker.clock.wallMillis() - TimeUnit.DAYS.toMillis(8);
+        var old =
+                new CommittedOffset(
+                        OneBroker.GROUP,
+                        new Partition("orders", 0),
+                        id,
+                        5,
+                        -1,
+                        "",
+                        committedMillis,
+                        -1);
+        broker.node
+                .offsets
+                .stored(OneBroker.PARTITION)
+                .thenCompose(stored -> stored.write(List.of(old)))
+                .toCompletableFuture()
+                .join();
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        broker.pass(TimeUnit.MINUTES.toMillis(9));
+        assertThat(broker.fetch("orders")).isEqualTo(5L);
+
+        broker.pass(TimeUnit.MINUTES.toMillis(11));
+        assertThat(broker.fetch("orders")).isEqualTo(-1L);
+    }
+
+    @Test
     void coordinatorWhoseClockIsAheadKeepsYoungOffsets() {
         broker.commit("orders", 0, 5);
         broker.clock.confirmBy(() -> false);

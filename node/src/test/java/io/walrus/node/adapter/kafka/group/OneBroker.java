@@ -75,7 +75,7 @@ final class OneBroker implements AutoCloseable {
     }
 
     final OneCoordinator node = new OneCoordinator();
-    final ClusterClock clock = new ClusterClock(node.scheduler);
+    final ClusterClock clock;
     final FailingRequests outcomes =
             new FailingRequests(node.scheduler::nanoTime, TimeUnit.SECONDS.toNanos(5));
     final KafkaTopics topics;
@@ -93,7 +93,8 @@ final class OneBroker implements AutoCloseable {
     }
 
     OneBroker(int rebalanceDelayMillis) {
-        node.scheduler.advance(TimeUnit.DAYS.toMillis(1));
+        node.scheduler.advance(TimeUnit.DAYS.toMillis(10) - TimeUnit.MINUTES.toMillis(1));
+        clock = new ClusterClock(node.scheduler);
         node.create("orders", 2);
         node.create("payments", 1_000);
         topics = new KafkaTopics(node.metadata);
