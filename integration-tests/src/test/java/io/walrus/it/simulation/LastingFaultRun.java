@@ -183,7 +183,11 @@ final class LastingFaultRun {
         load.setBytesPerSecond(2 * load.bytesPerSecond());
         holdAndHeal(
                 LinkFault.ofAllLinks(
-                        cluster, leader, new Network.Fault.Slow(800), Direction.INCOMING));
+                        cluster,
+                        leader,
+                        new Network.Fault.Slow(800),
+                        Direction.INCOMING,
+                        Port.values()));
     }
 
     /** Slows the metadata leader's Raft port so much that no node keeps its lease. */
@@ -191,8 +195,7 @@ final class LastingFaultRun {
         awaitStarted();
         int leader = cluster.metadataLeader();
         var slow = new Network.Fault.Slow(2_000);
-        List<Integer> peers = LinkFault.isolation(cluster, leader).peers();
-        holdAndHeal(new LinkFault(leader, peers, slow, Direction.OUTGOING, List.of(Port.RAFT)));
+        holdAndHeal(LinkFault.ofAllLinks(cluster, leader, slow, Direction.OUTGOING, Port.RAFT));
     }
 
     /** Slows one or all of a follower's links so much that it loses its lease. */
@@ -206,7 +209,8 @@ final class LastingFaultRun {
                                 cluster,
                                 nodeWith(Role.FOLLOWER, Set.of()),
                                 slow,
-                                Direction.OUTGOING));
+                                Direction.OUTGOING,
+                                Port.values()));
     }
 
     /** Slows one Raft link of the metadata leader, just as that node gets the whole load. */
@@ -408,13 +412,7 @@ final class LastingFaultRun {
     private void stall(int node) {
         if (time.chance(0.5)) {
             describe("the disk of node %d stalls".formatted(node));
-            // A sync that begins during the stall must end with it.
-            IntStream.iterate(STALL_MILLIS, left -> left >= 0, left -> left - 50)
-                    .forEach(
-                            left ->
-                                    time.afterMillis(
-                                            STALL_MILLIS - left,
-                                            () -> node(node).setSyncMillis(left)));
+            node(node).slowSyncsFor(STALL_MILLIS, STALL_MILLIS);
         } else {
             describe("the data links of node %d stall".formatted(node));
             cluster.network.impairFrom(node, new Network.Fault.Blocked(), Port.DATA);

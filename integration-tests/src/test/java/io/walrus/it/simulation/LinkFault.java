@@ -16,12 +16,12 @@ record LinkFault(
     }
 
     static LinkFault isolation(Cluster cluster, int node) {
-        return ofAllLinks(cluster, node, new Fault.Blocked(), Direction.BOTH);
+        return ofAllLinks(cluster, node, new Fault.Blocked(), Direction.BOTH, Port.values());
     }
 
-    static LinkFault ofAllLinks(Cluster cluster, int node, Fault fault, Direction direction) {
-        return new LinkFault(
-                node, peersOf(cluster, node), fault, direction, List.of(Port.values()));
+    static LinkFault ofAllLinks(
+            Cluster cluster, int node, Fault fault, Direction direction, Port... ports) {
+        return new LinkFault(node, peersOf(cluster, node), fault, direction, List.of(ports));
     }
 
     /** Draws a fault of all links of a node, or of only one. */

@@ -177,6 +177,15 @@ final class Node {
         cluster.machine(id()).disk().onCall((call, path) -> timeSync(call));
     }
 
+    /** Like {@link #setSyncMillis}, for a limited time. A sync that begins in it ends with it. */
+    void slowSyncsFor(long lastingMillis, long syncMillis) {
+        setSyncMillis(syncMillis);
+        for (long left = syncMillis - 50; left >= 0; left -= 50) {
+            long millis = left;
+            cluster.time.afterMillis(lastingMillis - left, () -> setSyncMillis(millis));
+        }
+    }
+
     /** Limits what the disk writes, and what it reads for clients; 0 ends that. */
     void setDiskBytesPerSecond(long bytesPerSecond) {
         diskBytesPerSecond = bytesPerSecond;
@@ -304,6 +313,7 @@ final class Node {
                         gate,
                         options,
                         member::live,
+                        () -> process.nanoTime() - member.leaseDeadlineNanos(),
                         process,
                         memory,
                         machine.balance(),

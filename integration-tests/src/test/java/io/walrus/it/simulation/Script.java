@@ -107,6 +107,16 @@ final class Script {
         time.runFor(100);
     }
 
+    /** Appends and rolls over until a node leads the topic. */
+    void rollTo(String topic, int node) {
+        for (int rolls = 0; rolls < 8 && cluster.leaderOf(topic).id != node; rolls++) {
+            clients.insist(new Command.Append(topic, Buffer.buffer("before a rollover")));
+            time.runFor(100);
+            clients.insist(new Command.Roll(topic));
+        }
+        assertThat(cluster.leaderOf(topic).id).isEqualTo(node);
+    }
+
     List<String> read(Machine through) {
         return new TopicClients(clients, TOPIC)
                 .readAll(through).stream().map(entry -> entry.value()).toList();

@@ -86,7 +86,7 @@ final class ScriptedBadLinksTest {
     }
 
     private void holdAndHeal(Script script, Trouble trouble, int sick) {
-        rollTo(script, sick);
+        script.rollTo(Script.TOPIC, sick);
         trouble.begin(script.cluster.network, sick);
         assertServiceWithout(script, sick, trouble.codes());
 
@@ -94,7 +94,7 @@ final class ScriptedBadLinksTest {
         assertThat(time.runUntil(() -> isWell(script), 60_000)).isTrue();
         NodeHealthCheck.awaitHealthy(script.cluster);
         script.cluster.awaitMayLead(script.cluster.machine(sick));
-        rollTo(script, sick);
+        script.rollTo(Script.TOPIC, sick);
     }
 
     @ParameterizedTest
@@ -106,7 +106,7 @@ final class ScriptedBadLinksTest {
                     int leader = metadataLeader(script);
                     int lower = leader == 1 ? 2 : 1;
                     int sick = endsAtMetadataLeader ? lower : 6 - leader - lower;
-                    rollTo(script, sick);
+                    script.rollTo(Script.TOPIC, sick);
                     script.cluster.network.impair(
                             sick, endsAtMetadataLeader ? leader : lower, new Fault.Blocked());
                     assertServiceWithout(script, sick, Set.of(HealthCode.LINK_BROKEN));
@@ -136,7 +136,7 @@ final class ScriptedBadLinksTest {
                 3,
                 script -> {
                     int sick = metadataLeader(script);
-                    rollTo(script, sick);
+                    script.rollTo(Script.TOPIC, sick);
                     var late = new Fault.Slow(oneWayMillis);
                     script.cluster.network.impairFrom(sick, late, Port.RAFT);
                     script.cluster.network.impairTo(sick, late, Port.RAFT);
@@ -353,21 +353,13 @@ final class ScriptedBadLinksTest {
         busy.start();
         new Convergence(script.cluster).await();
         script.cluster.awaitMayLead(busy);
-        rollTo(script, busy.id);
+        script.rollTo(Script.TOPIC, busy.id);
         time.afterMillis(3_000, () -> network.impairFrom(busy.id, distance));
         // The queue must build at the leader, not at the node that forwards the reads.
         time.afterMillis(1_000, () -> network.limitSending(1, 0));
 
         new Overload(script.clients, 0)
                 .runFor(Overload.Kind.READERS_FILL_TWO_LINKS, busy.id, 2 * PROMISED_MILLIS);
-    }
-
-    private static void rollTo(Script script, int node) {
-        for (int rolls = 0; rolls < 8 && script.replicas().get(0).id != node; rolls++) {
-            script.append(List.of("before a rollover"));
-            script.clients.insist(new Command.Roll(Script.TOPIC));
-        }
-        assertThat(script.replicas().get(0).id).isEqualTo(node);
     }
 
     private void assertStaysWell(Script script) {

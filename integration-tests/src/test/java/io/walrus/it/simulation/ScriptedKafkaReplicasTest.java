@@ -58,12 +58,8 @@ final class ScriptedKafkaReplicasTest {
                     Machine third = tool.script.cluster.machine(3);
                     // Metadata still lists a drained node as a broker while producers leave it.
                     tool.script.clients.insist(new Command.Register("recent"));
-                    var append = new Command.Append("recent", Buffer.buffer("a"));
-                    tool.script.clients.insist(append);
-                    for (int i = 0; i < 3 && tool.script.cluster.leaderOf("recent").id != 3; i++) {
-                        tool.script.clients.insist(new Command.Roll("recent"));
-                        tool.script.clients.insist(append);
-                    }
+                    tool.script.rollTo("recent", third.id);
+                    tool.script.clients.insist(new Command.Append("recent", Buffer.buffer("a")));
                     Node node = third.running().orElseThrow();
                     if (drains) {
                         node.process()

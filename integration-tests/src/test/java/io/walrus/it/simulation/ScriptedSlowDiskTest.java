@@ -248,8 +248,7 @@ final class ScriptedSlowDiskTest {
                     long version = state(script).version();
                     Node leader = nodeOf(script.replicas().get(0));
 
-                    leader.setSyncMillis(syncMillis);
-                    time.afterMillis(3_000, () -> leader.setSyncMillis(0));
+                    leader.slowSyncsFor(3_000, syncMillis);
                     appendFor(script, HANDOVER_MILLIS);
 
                     assertThat(state(script).version()).isEqualTo(version);

@@ -542,6 +542,7 @@ public final class NodeWiring {
                         leasedWrites,
                         routingOptions,
                         metadata::liveNodes,
+                        this::leaselessNanos,
                         scheduler,
                         memory,
                         balance,

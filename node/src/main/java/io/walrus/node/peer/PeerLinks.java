@@ -59,7 +59,6 @@ public final class PeerLinks {
     private final int requestTimeoutMillis;
     private final int recordBytesMax;
     private final Map<Peer, CircuitBreaker> breakers = new ConcurrentHashMap<>();
-    private final LongAdder forwardedAppends = new LongAdder();
     private final LongAdder forwardedEntries = new LongAdder();
     private final LongAdder forwardedBytes = new LongAdder();
     private final LongAdder forwardedQuestions = new LongAdder();
@@ -445,7 +444,6 @@ public final class PeerLinks {
     }
 
     private void countAppend(int entries, long bytes) {
-        forwardedAppends.increment();
         forwardedEntries.add(entries);
         forwardedBytes.add(bytes);
     }
@@ -457,11 +455,6 @@ public final class PeerLinks {
     /** The bytes of the appends and replies that have only passed through this node. */
     public long forwardedBytes() {
         return forwardedBytes.sum();
-    }
-
-    /** The appends and other requests that have only passed through this node. */
-    public long forwardedRequests() {
-        return forwardedAppends.sum() + forwardedQuestions.sum();
     }
 
     /** Requests other than appends sent on to other nodes so far. */

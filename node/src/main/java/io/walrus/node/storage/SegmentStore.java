@@ -90,9 +90,8 @@ public final class SegmentStore {
     private final WriteGate gate;
 
     /** The same gate, without counting refusals as fenced writes. */
-    private final WriteGate lease;
-
     private final Consumer<StoredSegment> whenFull;
+
     private final StorageObserver observer;
     private final Scheduler scheduler;
     private final ClusterClock clock;
@@ -139,7 +138,6 @@ public final class SegmentStore {
         this.syncTimes = new SyncTimes(scheduler::nanoTime, () -> wal.probeSync());
         this.saturation = new Saturation(scheduler, syncTimes);
         this.gate = gate.observed(observer);
-        this.lease = gate;
         this.whenFull = whenFull;
         this.observer = observer;
     }
@@ -233,7 +231,7 @@ public final class SegmentStore {
 
         this.writers =
                 new SegmentWriters(
-                        wal, workers, replicas, this::newWriter, lease, disk, observer, scheduler);
+                        wal, workers, replicas, this::newWriter, gate, disk, observer, scheduler);
         this.reads =
                 new SegmentReads(
                         wal,
@@ -384,16 +382,6 @@ public final class SegmentStore {
     /** The bytes that this store has appended as a leader or a replica, without rewrites. */
     public long appendedBytes() {
         return events.appendedBytes();
-    }
-
-    /** Whether this node's lease lets it write. */
-    public boolean hasLease() {
-        return lease.hasLease();
-    }
-
-    /** The reads and appends that this store has served. */
-    public long requestCount() {
-        return reads.readCount() + writers.appendCount();
     }
 
     /** The stored positions of the shared cursors. */

@@ -65,6 +65,7 @@ public final class OneRouter implements AutoCloseable {
                                         .isPresent(),
                         new RoutingOptions(rpcMillis, 100, 10_000, 1_000, ReadRule.AT_MOST_ONCE),
                         () -> metadata.view().nodes().keySet(),
+                        () -> -1,
                         withClock(clockNanos),
                         new NodeMemory(
                                 new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),

@@ -181,6 +181,7 @@ class RoutingVerticleTest {
                         (segment, epoch) -> true,
                         OPTIONS,
                         () -> Set.of(1),
+                        () -> -1,
                         scheduler,
                         new NodeMemory(
                                 new MemoryPlan(1 << 30, 256 << 20), 1 << 20, System::nanoTime),

@@ -79,6 +79,7 @@ import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Watches;
 import io.walrus.node.segment.AbandonedSegments;
 import io.walrus.node.segment.LeadershipTransfer;
+import io.walrus.node.segment.PlacementCandidates;
 import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.SegmentOpener;
@@ -158,6 +159,7 @@ public final class DataPlaneWiring {
      * @param self this node's identity in leases and seals
      * @param gate says whether this node holds the lease of a segment
      * @param liveNodes the nodes that may be given a segment
+     * @param leaselessNanos the time since this node's lease expired; negative while it has one
      * @param disk measures this node's disk; it may block
      */
     public DataPlaneWiring(
@@ -169,6 +171,7 @@ public final class DataPlaneWiring {
             WriteGate gate,
             RoutingOptions options,
             Supplier<Set<Integer>> liveNodes,
+            LongSupplier leaselessNanos,
             Scheduler scheduler,
             NodeMemory memory,
             BalanceOptions balance,
@@ -196,10 +199,11 @@ public final class DataPlaneWiring {
                 new AppendRouter(self, metadata, store, peers, waiters, participants, clockNanos);
         PartitionTransactions partitionTransactions = appends.transactions();
         var warnings = new ChangeWarnings(this::endOf);
+        var candidates = new PlacementCandidates(metadata, liveNodes, store.sickNodes());
         var changes =
                 new TopicChanges(
                         metadata,
-                        liveNodes,
+                        candidates,
                         store.sickNodes(),
                         options.topicsMax(),
                         scheduler,
@@ -234,9 +238,9 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.REPLICATION));
         var cursors = new SharedCursors(metadata, replication, gate, topicReads, options.reads());
         this.rollover =
-                new Rollover(self, metadata, store, cursors, replication, liveNodes, stalls);
+                new Rollover(self, metadata, store, cursors, replication, candidates, stalls);
         var transfer =
-                new LeadershipTransfer(self, metadata, rollover, this::isWritable, liveNodes);
+                new LeadershipTransfer(self, metadata, rollover, this::isWritable, candidates);
         var groupNode = new GroupNode(dataPlane, metadata, rollover, reads, store);
         var coordinators = new CoordinatorRuntime(self, metadata, groupNode, scheduler);
         limits.watch(Limit.PRODUCER_MEMORY, store.producerMemory()::usedRatio);
@@ -279,7 +283,17 @@ public final class DataPlaneWiring {
                         positions::ofKafkaGroups,
                         skips::skipHoles);
 
-        var monitor = new NodeMonitor(self, metadata, gossip, peers, store, liveNodes, scheduler);
+        var monitor =
+                new NodeMonitor(
+                        self,
+                        metadata,
+                        gossip,
+                        peers,
+                        store,
+                        liveNodes,
+                        leaselessNanos,
+                        appends::appendCount,
+                        scheduler);
         replication.timeWritesBy(monitor::confirmed);
         var drain = new Drain(self.nodeId(), metadata, store, transfer, monitor);
         var rebalancer =
@@ -391,13 +405,7 @@ public final class DataPlaneWiring {
 
         var restores =
                 new Restores(
-                        self,
-                        metadata,
-                        store,
-                        deletions,
-                        peers,
-                        changes::liveNodes,
-                        changes.topicsMax());
+                        self, metadata, store, deletions, peers, candidates, changes.topicsMax());
         var longPolls =
                 new LongPolls(
                         new EntryProbe(self, metadata, store, peers, cursors, watches, topicReads),

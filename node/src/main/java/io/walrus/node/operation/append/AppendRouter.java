@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -78,6 +79,7 @@ public final class AppendRouter implements MaintainedPart {
     private final List<AppendQueues<String>> all;
     private final AppendQueues<Sender> transactional;
     private final KeylessAppends keyless = new KeylessAppends();
+    private final LongAdder submitted = new LongAdder();
     private final Growths growths;
     private final PartitionTransactions transactions;
     private final Ticker ticker = new Ticker(this::tick);
@@ -155,6 +157,7 @@ public final class AppendRouter implements MaintainedPart {
      */
     public void submit(
             String topic, AppendRequest request, long deadlineNanos, AppendListener listener) {
+        submitted.increment();
         keyless.check(topic, request);
         if (request.transaction() == null) {
             queuesFor(request).submit(topic, request, deadlineNanos, listener);
@@ -170,6 +173,11 @@ public final class AppendRouter implements MaintainedPart {
                 deadlineNanos,
                 listener);
         ticker.request();
+    }
+
+    /** The appends that have reached this node. Its own retries do not count. */
+    public long appendCount() {
+        return submitted.sum();
     }
 
     public PartitionTransactions transactions() {

@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -95,20 +94,8 @@ public final class TopicChanges {
         this.sickNodes = sickNodes;
     }
 
-    /**
-     * Returns the nodes that may get new partitions. A node is sick only while a majority is well,
-     * so a sick node that knows of fewer live ones has missed their return.
-     */
     public Set<Integer> liveNodes() {
-        Set<Integer> live = liveNodes.get();
-        if (sickNodes.own().isEmpty()) {
-            return live;
-        }
-        ClusterMetadata view = metadata.view();
-        var well = new TreeSet<>(view.nodes().keySet());
-        well.removeIf(node -> view.isDraining(node) || sickNodes.of(node).isPresent());
-        long known = live.stream().filter(well::contains).count();
-        return known > view.nodes().size() / 2 ? live : well;
+        return liveNodes.get();
     }
 
     public int topicsMax() {
@@ -210,9 +197,10 @@ public final class TopicChanges {
 
     private MetadataCommand creation(String topic, int nextInRotation) {
         ClusterMetadata view = metadata.view();
-        int leader = QueueLeaders.preferred(view, topic, liveNodes()).orElse(nextInRotation);
+        Set<Integer> live = liveNodes();
+        int leader = QueueLeaders.preferred(view, topic, live).orElse(nextInRotation);
         Placement placement =
-                ReplicaPlacement.first(view, view.inheritedReplicas(topic), leader, liveNodes());
+                ReplicaPlacement.first(view, view.inheritedReplicas(topic), leader, live);
         return new MetadataCommand.CreateTopic(
                 topic, filledUp(placement, view.inheritedReplicas(topic)));
     }

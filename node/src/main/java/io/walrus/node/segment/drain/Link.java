@@ -4,6 +4,8 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.drain.Delays.Grade;
 import io.walrus.node.segment.drain.Report.Fault;
 import io.walrus.node.segment.drain.Report.Kind;
+import java.util.Collection;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +26,16 @@ final class Link {
 
     Link(NodeMetadata node) {
         this.node = node;
+    }
+
+    /**
+     * Whether the trouble is in a single link. A load cannot cause that, because the Raft port
+     * carries no entries, and a full network or processor would strain the other links too.
+     */
+    static boolean isOnlyOneBad(Collection<Link> links, long nowMillis) {
+        List<Link> strained =
+                links.stream().filter(link -> link.wasJustStrained(nowMillis)).toList();
+        return strained.size() == 1 && strained.getFirst().raft.grade(nowMillis) != Grade.GOOD;
     }
 
     /**

@@ -68,11 +68,6 @@ final class Load {
         }
     }
 
-    /** Leaves the work since the last update out of the rate. */
-    void skipTo(long total) {
-        count = total;
-    }
-
     long perSecond() {
         return (long) rate;
     }

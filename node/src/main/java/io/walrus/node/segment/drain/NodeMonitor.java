@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -75,6 +76,8 @@ public final class NodeMonitor implements MaintainedPart {
     private final PeerLinks peers;
     private final SegmentStore store;
     private final Supplier<Set<Integer>> liveNodes;
+    private final LongSupplier leaselessNanos;
+    private final LongSupplier appendCount;
     private final Scheduler scheduler;
     private final Ticker rounds = new Ticker(this::round);
     private final Ticker alerts;
@@ -107,6 +110,10 @@ public final class NodeMonitor implements MaintainedPart {
     private volatile DrainPolicy.Symptoms symptoms = DrainPolicy.Symptoms.NONE;
     private volatile Runnable whileSick = () -> {};
 
+    /**
+     * @param leaselessNanos the time since this node's lease expired; negative while it has one
+     * @param appendCount the appends that have reached this node
+     */
     public NodeMonitor(
             LeaseHolder self,
             MetadataService metadata,
@@ -114,6 +121,8 @@ public final class NodeMonitor implements MaintainedPart {
             PeerLinks peers,
             SegmentStore store,
             Supplier<Set<Integer>> liveNodes,
+            LongSupplier leaselessNanos,
+            LongSupplier appendCount,
             Scheduler scheduler) {
         this.self = self;
         this.metadata = metadata;
@@ -121,6 +130,8 @@ public final class NodeMonitor implements MaintainedPart {
         this.peers = peers;
         this.store = store;
         this.liveNodes = liveNodes;
+        this.leaselessNanos = leaselessNanos;
+        this.appendCount = appendCount;
         this.scheduler = scheduler;
         long now = nowMillis();
         this.network = new Load(Load.BYTE_RATE_MIN, now);
@@ -246,7 +257,9 @@ public final class NodeMonitor implements MaintainedPart {
         if (gossip.isMetadataLeader()) {
             receive(PING);
         }
-        Report own = ownReport(measureWork(fault, now), now);
+        Work work = measureWork(fault, now);
+        boolean hasOneBadLink = Link.isOnlyOneBad(links.values(), now);
+        Report own = ownReport(work, !hasOneBadLink && isBusy(now), now);
         reports.add(new Reports.Message(own, List.of()), now);
         current = reports.current(members, now);
         var diagnosis = new Diagnosis(own, current, members, live, view.draining());
@@ -261,13 +274,14 @@ public final class NodeMonitor implements MaintainedPart {
         Optional<Finding> before = store.sickNodes().findingOf(self.nodeId());
         // A sick node that hears nothing has no reason to think that it has recovered.
         if (before.isEmpty() || now - heardMillis < CUT_OFF_MILLIS || probed.isEmpty()) {
+            boolean hasLease = leaselessNanos.getAsLong() < 0;
             symptoms =
                     new DrainPolicy.Symptoms(
                             diagnosis.finding(before),
                             diagnosis.hasDelaysBeyond(drainedMillis.keySet()),
                             diagnosis.isReplaceable(),
                             network.isNotable(),
-                            network.hasDropped() && store.hasLease() && !hasOneBadLink(now));
+                            network.hasDropped() && hasLease && !hasOneBadLink);
         }
     }
 
@@ -310,11 +324,8 @@ public final class NodeMonitor implements MaintainedPart {
                 now);
         disk.update(
                 store.appendedBytes() + read, peersRate(Work::diskRate, 1), isCalm, isLate, now);
-        long requestCount = store.requestCount() + peers.forwardedRequests();
-        if (!store.hasLease()) {
-            // These are mostly retries of the appends that wait for the lease.
-            requests.skipTo(requestCount);
-        }
+        long requestCount =
+                appendCount.getAsLong() + store.reads().readCount() + peers.forwardedQuestions();
         requests.update(requestCount, peersRate(Work::requestRate, 0.5), isCalm, isLate, now);
         var faults = new ArrayList<Fault>();
         links.values().forEach(link -> faults.add(link.work(now)));
@@ -342,21 +353,15 @@ public final class NodeMonitor implements MaintainedPart {
         return Reports.peersRate(self.nodeId(), current, rate, quantile);
     }
 
+    private boolean isBusy(long now) {
+        return Stream.of(network, disk, requests).anyMatch(load -> isExcusedBy(load, now));
+    }
+
     private boolean isExcusedBy(Load load, long now) {
         return load.explainsDelays(now) || now < excusedUntilMillis;
     }
 
-    /**
-     * Whether the trouble is in a single link. A load cannot cause that, because the Raft port
-     * carries no entries, and a full network or processor would strain the other links too.
-     */
-    private boolean hasOneBadLink(long now) {
-        List<Link> strained =
-                links.values().stream().filter(link -> link.wasJustStrained(now)).toList();
-        return strained.size() == 1 && strained.getFirst().raft.grade(now) != Grade.GOOD;
-    }
-
-    private Report ownReport(Work work, long now) {
+    private Report ownReport(Work work, boolean isBusy, long now) {
         Optional<Finding> verdict = store.sickNodes().findingOf(self.nodeId());
         boolean hasSlowSyncs = store.syncTimes().isSlowInUse();
         return new Report(
@@ -365,13 +370,7 @@ public final class NodeMonitor implements MaintainedPart {
                 ++sequence,
                 links.values().stream().flatMap(link -> link.probes(now)).toList(),
                 Stream.of(Flag.values())
-                        .filter(
-                                flag ->
-                                        applies(
-                                                flag,
-                                                !work.writeFault().isEmpty(),
-                                                hasSlowSyncs,
-                                                now))
+                        .filter(flag -> applies(flag, work, isBusy, hasSlowSyncs, now))
                         .map(Flag::name)
                         .toList(),
                 verdict.map(found -> found.sickness().label()).orElse(""),
@@ -380,17 +379,14 @@ public final class NodeMonitor implements MaintainedPart {
                 store.sickNodes().roomOf(self.nodeId()));
     }
 
-    private boolean applies(Flag flag, boolean hasFault, boolean hasSlowSyncs, long now) {
+    private boolean applies(Flag flag, Work work, boolean isBusy, boolean hasSlowSyncs, long now) {
         return switch (flag) {
             case METADATA_LEADER -> gossip.isMetadataLeader();
             case RECONNECTING -> now - heardMillis >= CUT_OFF_MILLIS || now < reconnectedMillis;
-            case BUSY ->
-                    (Stream.of(network, disk, requests).anyMatch(load -> isExcusedBy(load, now))
-                                    && !hasOneBadLink(now))
-                            || (hasSlowSyncs && pauses.grade(now) != Grade.SLOW);
+            case BUSY -> isBusy || (hasSlowSyncs && pauses.grade(now) != Grade.SLOW);
             case ALERT -> wasAnyJustLate(now);
             case SLOW_SYNCS -> hasSlowSyncs;
-            case CANNOT_WRITE -> hasFault;
+            case CANNOT_WRITE -> !work.writeFault().isEmpty();
             case LEAVING ->
                     store.sickNodes()
                             .findingOf(self.nodeId())

@@ -7,7 +7,6 @@ import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.metadata.lease.LeaseGate;
 import io.walrus.metadata.lease.LeaseHolder;
-import io.walrus.metadata.lease.LeaseTerms;
 import io.walrus.metadata.lease.LeaseVerdict;
 import io.walrus.node.task.Scheduler;
 import java.util.OptionalLong;
@@ -34,11 +33,6 @@ public record LeasedWrites(
     @Override
     public boolean isLate(SegmentId segment, long epoch) {
         return lease(segment) instanceof LeaseVerdict.Expired late && late.epoch() == epoch;
-    }
-
-    @Override
-    public boolean hasLease() {
-        return !LeaseTerms.isReached(deadlineNanos.getAsLong(), clock.nanoTime());
     }
 
     @Override

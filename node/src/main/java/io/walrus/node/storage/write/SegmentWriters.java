@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -58,7 +57,6 @@ public final class SegmentWriters {
     private final Scheduler scheduler;
     private final Map<StoredSegment, SegmentWriter> writers = new ConcurrentHashMap<>();
     private final WriterHistory history = new WriterHistory();
-    private final LongAdder appendCount = new LongAdder();
     private volatile SegmentDemand demand = SegmentDemand.NONE;
     private volatile Consumer<StoredTopic> whenAcked = topic -> {};
 
@@ -187,7 +185,6 @@ public final class SegmentWriters {
         SegmentWriter writer = writers.get(segment);
         if (writer != null) {
             disk.writing();
-            appendCount.increment();
             return writer.offer(
                     new QueuedAppend(request, earlier, pipeline, whenDone, observer, scheduler));
         }
@@ -196,11 +193,6 @@ public final class SegmentWriters {
                 whenDone.accept(
                         new AppendOutcome.NotHere(
                                 segment.id(), "the segment is not open on this node"));
-    }
-
-    /** The appends that were offered to a writer. */
-    public long appendCount() {
-        return appendCount.sum();
     }
 
     /**

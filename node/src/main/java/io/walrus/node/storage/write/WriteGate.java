@@ -28,11 +28,6 @@ public interface WriteGate {
         return false;
     }
 
-    /** Whether this node's lease runs, whatever it leads. */
-    default boolean hasLease() {
-        return true;
-    }
-
     /** Returns when the current settings of its topic end a segment. */
     default SegmentLimits limitsOf(SegmentId segment) {
         return SegmentLimits.NONE;
@@ -69,11 +64,6 @@ public interface WriteGate {
             @Override
             public boolean isLate(SegmentId segment, long epoch) {
                 return gate.isLate(segment, epoch);
-            }
-
-            @Override
-            public boolean hasLease() {
-                return gate.hasLease();
             }
 
             @Override

@@ -7,6 +7,7 @@ import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.MetadataCommand.CreateTopic;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.segment.FakeMetadata;
+import io.walrus.node.segment.PlacementCandidates;
 import io.walrus.node.segment.Refusals;
 import io.walrus.node.task.Shares;
 import io.walrus.node.task.SickNodes;
@@ -34,7 +35,7 @@ class TopicChangesTest {
     private final TopicChanges changes =
             new TopicChanges(
                     metadata,
-                    this::live,
+                    new PlacementCandidates(metadata, this::live, sickNodes),
                     sickNodes,
                     1_000,
                     new SystemScheduler("test-timer"),
