@@ -158,7 +158,7 @@ public final class SickBench {
         return trials;
     }
 
-    private void runSideBySide(Map<Lane, Trial> trials) throws InterruptedException {
+    private void runSideBySide(Map<Lane, Trial> trials) throws IOException, InterruptedException {
         var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         inParallel(trials, Lane::prepare);
         // Each call reports the load since the previous one.
@@ -167,11 +167,13 @@ public final class SickBench {
         long busyPercent = Math.round(100 * system.getCpuLoad());
         inParallel(trials, Lane::verify);
         inParallel(trials, Lane::finish);
-        trials.forEach(this::report);
+        for (var trial : trials.entrySet()) {
+            report(trial.getKey(), trial.getValue());
+        }
         progress.println("The processors were " + busyPercent + "% busy during these trials.\n");
     }
 
-    private void report(Lane lane, Trial trial) {
+    private void report(Lane lane, Trial trial) throws IOException {
         for (var result : trial.secondsByLoad().entrySet()) {
             double seconds = result.getValue();
             table.add(trial.plan, result.getKey(), seconds);
@@ -194,7 +196,10 @@ public final class SickBench {
         }
         progress.print(trial.report());
         if (!trial.hasReachedFault() && repeated.add(trial.name)) {
+            Path kept = Files.createTempDirectory(options.results, trial.name + "-setup-");
+            Files.move(trial.logs, kept, StandardCopyOption.REPLACE_EXISTING);
             progress.println("  The fault had not started, so this trial is set up once more.");
+            progress.println("  The logs of the first attempt are in " + kept);
             pending.addFirst(trial.plan);
         } else if (trial.hasFailed()) {
             failed.add(trial.name);
