@@ -24,6 +24,7 @@ final class RoutedAppendTimeoutTest {
 
     private final Vertx vertx = Vertx.vertx();
     private final ScriptedServer server = ScriptedServer.start(vertx, this::serve);
+    private boolean hasAnswered;
 
     @AfterEach
     void stop() {
@@ -54,16 +55,17 @@ final class RoutedAppendTimeoutTest {
         assertThat(await(hadFailed)).isTrue();
     }
 
-    /** Reveals the partitions late, and answers nothing else. */
+    /** Reveals the partitions late, answers further lookups at once, and stores nothing. */
     private void serve(Conversation from, Request request) {
         if (request instanceof Command.OnTopic command
-                && !TopicName.hasPartition(command.topic())) {
+                && (command.verb() == Verb.STATE || !TopicName.hasPartition(command.topic()))) {
             Reply reply =
                     command.verb() == Verb.STATE
                             ? new Reply.Json(
                                     "{\"current_segment\":1,\"leader_node\":1,\"partitions\":2}")
                             : Partition.refusal(command.verb(), command.topic(), 2);
-            vertx.setTimer(TIMEOUT_MILLIS * 2 / 5, timer -> from.reply(reply));
+            vertx.setTimer(hasAnswered ? 1 : TIMEOUT_MILLIS * 3 / 5, timer -> from.reply(reply));
+            hasAnswered = true;
         } else if (request instanceof Command.Metrics) {
             from.reply(new Reply.Json("{}"));
         }
