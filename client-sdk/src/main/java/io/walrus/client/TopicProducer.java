@@ -472,10 +472,18 @@ final class TopicProducer {
                 onFailure(
                         append,
                         command,
-                        AppendFailures.of(joined.size() == 1 ? command : append.plain, answer));
+                        failureOf(joined.size() == 1 ? command : append.plain, answer));
             }
         }
         advance();
+    }
+
+    /** The connection to a leader is closed when that node moves, although the client is open. */
+    private WalrusClientException failureOf(Command command, AsyncResult<Reply> answer) {
+        return connection != any && WalrusClientException.isClosed(answer.cause())
+                ? WalrusClientException.notSent(
+                        Kind.CANNOT_CONNECT, "the leader's address may have changed", null)
+                : AppendFailures.of(command, answer);
     }
 
     /** It shared a request with an earlier append that failed, and was not stored. */
@@ -524,10 +532,7 @@ final class TopicProducer {
             fail(append, failure);
             return;
         }
-        // The connection to a leader is closed when that node moves to another address.
-        boolean isUnreachable =
-                (failure.kind() == Kind.CANNOT_CONNECT || failure.kind() == Kind.CLOSED)
-                        && connection != any;
+        boolean isUnreachable = failure.kind() == Kind.CANNOT_CONNECT && connection != any;
         if (isUnreachable) {
             leaders.avoid(connection);
         }

@@ -61,6 +61,17 @@ final class LeaderConnectionsTest {
         assertThat(asked).containsExactly("stays:1", "stays:1", "any");
     }
 
+    @Test
+    void lookupDoesNotFailAsClosedUnlessEveryConnectionIs() {
+        leaders.to(1);
+        unreachable = "any stays:1";
+        closed.add("before:1");
+        assertThat(leaders.ask(new Command.State("t")).cause()).hasMessage("down");
+
+        closed.addAll(List.of("any", "stays:1"));
+        assertThat(leaders.ask(new Command.State("t")).cause()).hasMessage("the client is closed");
+    }
+
     private final class Connection implements NodeConnection {
         private final String address;
 
@@ -75,7 +86,10 @@ final class LeaderConnectionsTest {
         @Override
         public Future<Reply> sendTry(Command command) {
             asked.add(address);
-            return address.equals(unreachable) ? Future.failedFuture("down") : metrics();
+            if (closed.contains(address)) {
+                return Future.failedFuture(Unsent.closed());
+            }
+            return unreachable.contains(address) ? Future.failedFuture("down") : metrics();
         }
 
         @Override
