@@ -92,7 +92,7 @@ final class SealedIndexTest {
             }
             calls = large.disk.calls() - before;
         }
-        assertThat(calls).isLessThan(3 * 500);
+        assertThat(calls).isLessThan(2 * 500);
         large.wal.close();
     }
 

@@ -58,6 +58,32 @@ final class ScriptedCursorDamageTest {
                 });
     }
 
+    /** A crash during a repair leaves no log either, and no leader writes to this one. */
+    @Test
+    void formerReplicaReplacesADeletedLogAfterAStart() {
+        Script.run(
+                time,
+                4,
+                script -> {
+                    script.append(List.of("first", "second"));
+                    assertThat(get(script)).isEqualTo(entry("first"));
+                    time.runFor(200);
+                    Machine former = script.replicas().get(1);
+                    StoredTopic topic = StoredTopic.of(script.topic());
+                    former.running().orElseThrow().store().cursors().invalidate(topic);
+                    former.kill();
+                    time.runFor(2_500);
+                    script.clients.insist(new Command.Roll(TOPIC));
+                    time.runFor(200);
+                    assertThat(script.replicas()).doesNotContain(former);
+
+                    former.start();
+                    time.runFor(8_000);
+
+                    assertThat(positionOn(former, topic)).isEqualTo(new CursorPosition(1, 1));
+                });
+    }
+
     /** The open segment has no entries, so a ROLL would not seal it. */
     @Test
     void repairedFollowerHasThePositionThatTheOtherFollowerMissed() {

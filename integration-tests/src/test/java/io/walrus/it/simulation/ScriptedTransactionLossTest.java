@@ -1,5 +1,6 @@
 package io.walrus.it.simulation;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static io.walrus.it.simulation.Script.TOPIC;
 import static io.walrus.it.simulation.TransactionScript.OTHER;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,7 +24,11 @@ import io.walrus.protocol.Verb;
 import io.walrus.wal.FsyncPolicy;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -38,9 +43,12 @@ final class ScriptedTransactionLossTest {
 
     private final List<String> trace = new ArrayList<>();
 
-    /** A partition would take the new transaction's records for repetitions of the old one's. */
+    /**
+     * A partition would take the new transaction's records for repetitions of the old one's. The
+     * coordinator syncs its state, so the disks must also drop writes that they have confirmed.
+     */
     @Test
-    void coordinatorThatHasLostUnsyncedStateDoesNotGrantAnEpochAgain() {
+    void coordinatorThatHasLostItsLatestStateDoesNotGrantAnEpochAgain() {
         Script.run(
                 new Timeline(1, Optional.empty()),
                 3,
@@ -53,17 +61,31 @@ final class ScriptedTransactionLossTest {
         var before = new ScriptedProducer(script, "shop");
         script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
         before.abort();
+        cluster.time.runFor(200);
+        var earlier = new HashMap<Machine, Map<Path, byte[]>>();
+        cluster.machines.forEach(one -> earlier.put(one, filesWith("shop", one)));
+        before.abort();
         before.append(Script.TOPIC, "old");
         before.commit();
         script.clients.insist(new Command.Roll(Script.TOPIC));
         cluster.time.runFor(200);
 
-        blackOut(cluster);
+        for (Machine machine : cluster.machines) {
+            machine.loseUnsyncedWrites();
+            earlier.getOrDefault(machine, Map.of()).forEach(machine.disk()::put);
+        }
+        restart(cluster);
         var after = new ScriptedProducer(script, "shop");
         after.append(Script.TOPIC, "new");
         after.commit();
 
         assertThat(script.read(cluster.machine(1))).containsExactly("old", "new");
+    }
+
+    private static Map<Path, byte[]> filesWith(String text, Machine machine) {
+        var files = new TreeMap<>(machine.disk().files());
+        files.values().removeIf(bytes -> !new String(bytes, ISO_8859_1).contains(text));
+        return files;
     }
 
     @Test
@@ -103,6 +125,10 @@ final class ScriptedTransactionLossTest {
 
     private static void blackOut(Cluster cluster) {
         cluster.machines.forEach(Machine::loseUnsyncedWrites);
+        restart(cluster);
+    }
+
+    private static void restart(Cluster cluster) {
         cluster.machines.forEach(Machine::start);
         new Convergence(cluster).await();
         cluster.time.runFor(ORPHAN_MILLIS);
