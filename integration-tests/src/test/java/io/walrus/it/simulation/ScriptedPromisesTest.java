@@ -13,6 +13,7 @@ import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.storage.format.StoredSegment;
 import io.walrus.node.storage.producer.QueuedAppend;
 import io.walrus.protocol.Command;
+import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.GroupCommand;
 import io.walrus.protocol.Receipt;
 import io.walrus.protocol.Reply;
@@ -265,7 +266,11 @@ final class ScriptedPromisesTest {
                     var taken = (Reply.Entries) ask(script, next, take);
 
                     assertThat(ask(script, former, acknowledge(taken.entries().get(0))))
-                            .isInstanceOf(Reply.Err.class);
+                            .isInstanceOfSatisfying(
+                                    Reply.Err.class,
+                                    err ->
+                                            assertThat(err.code())
+                                                    .isIn(ErrorCode.NO_LEADER, ErrorCode.UNKNOWN));
                     DiskFaults.repair(former);
                 });
     }

@@ -1,8 +1,8 @@
 package io.walrus.it.simulation;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static io.walrus.it.simulation.Script.TOPIC;
 import static io.walrus.it.simulation.TransactionScript.OTHER;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.vertx.core.Future;
@@ -24,13 +24,11 @@ import io.walrus.protocol.Verb;
 import io.walrus.wal.FsyncPolicy;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,19 +60,14 @@ final class ScriptedTransactionLossTest {
         script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
         before.abort();
         cluster.time.runFor(200);
-        var earlier = new HashMap<Machine, Map<Path, byte[]>>();
-        cluster.machines.forEach(one -> earlier.put(one, filesWith("shop", one)));
+        Map<Machine, Map<Path, byte[]>> earlier = filesWith("shop", cluster);
         before.abort();
         before.append(Script.TOPIC, "old");
         before.commit();
         script.clients.insist(new Command.Roll(Script.TOPIC));
         cluster.time.runFor(200);
 
-        for (Machine machine : cluster.machines) {
-            machine.loseUnsyncedWrites();
-            earlier.getOrDefault(machine, Map.of()).forEach(machine.disk()::put);
-        }
-        restart(cluster);
+        blackOut(cluster, earlier);
         var after = new ScriptedProducer(script, "shop");
         after.append(Script.TOPIC, "new");
         after.commit();
@@ -82,10 +75,14 @@ final class ScriptedTransactionLossTest {
         assertThat(script.read(cluster.machine(1))).containsExactly("old", "new");
     }
 
-    private static Map<Path, byte[]> filesWith(String text, Machine machine) {
-        var files = new TreeMap<>(machine.disk().files());
-        files.values().removeIf(bytes -> !new String(bytes, ISO_8859_1).contains(text));
-        return files;
+    private static Map<Machine, Map<Path, byte[]>> filesWith(String text, Cluster cluster) {
+        var all = new HashMap<Machine, Map<Path, byte[]>>();
+        for (Machine machine : cluster.machines) {
+            var files = new TreeMap<>(machine.disk().files());
+            files.values().removeIf(bytes -> !new String(bytes, ISO_8859_1).contains(text));
+            all.put(machine, files);
+        }
+        return all;
     }
 
     @Test
@@ -104,11 +101,12 @@ final class ScriptedTransactionLossTest {
         for (Node node : script.cluster.serving()) {
             script.clients.await(Future.fromCompletionStage(node.store().replicas().sync()));
         }
+        Map<Machine, Map<Path, byte[]>> earlier = filesWith("synced", script.cluster);
         producer.commit();
         script.cluster.time.runFor(200);
         script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
 
-        blackOut(script.cluster);
+        blackOut(script.cluster, earlier);
 
         assertThat(script.read(script.cluster.machine(1))).containsExactly("synced");
     }
@@ -123,12 +121,12 @@ final class ScriptedTransactionLossTest {
         new Convergence(cluster).await();
     }
 
-    private static void blackOut(Cluster cluster) {
-        cluster.machines.forEach(Machine::loseUnsyncedWrites);
-        restart(cluster);
-    }
-
-    private static void restart(Cluster cluster) {
+    /** Cuts the power of all nodes, whose disks also drop the later writes to these files. */
+    private static void blackOut(Cluster cluster, Map<Machine, Map<Path, byte[]>> earlier) {
+        for (Machine machine : cluster.machines) {
+            machine.loseUnsyncedWrites();
+            earlier.getOrDefault(machine, Map.of()).forEach(machine.disk()::put);
+        }
         cluster.machines.forEach(Machine::start);
         new Convergence(cluster).await();
         cluster.time.runFor(ORPHAN_MILLIS);

@@ -10,6 +10,7 @@ import io.walrus.node.routing.Answer;
 import io.walrus.node.routing.wait.Waiters;
 import io.walrus.node.routing.wait.Waiters.Event;
 import io.walrus.node.task.ManualScheduler;
+import io.walrus.node.task.Requester;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.Reply;
 import java.util.ArrayDeque;
@@ -98,6 +99,25 @@ class LongTakesTest {
 
         assertThat(replies).containsExactly(ENTRIES);
         assertThat(open).isEmpty();
+    }
+
+    /** The signal of an append may still be on its way. */
+    @Test
+    void workerThatHasNotAskedIsNotToldEmptyBecauseOfARecentAnswer() {
+        take("billing", 1_000);
+        List<Buffer> entries = List.of(Buffer.buffer("one"));
+        LongTakes.Worker brief =
+                takes.newWorker(
+                        "orders",
+                        STATE,
+                        1,
+                        Requester.IMPATIENT,
+                        () -> CompletableFuture.completedStage(entries));
+
+        brief.start(true);
+        scheduler.advance(100);
+
+        assertThat(brief.result()).isCompletedWithValue(entries);
     }
 
     @Test
