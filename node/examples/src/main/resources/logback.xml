@@ -9,6 +9,9 @@
   <logger name="com.alipay" level="ERROR" />
   <!-- This reports every attempt to reach a node that is down. Walrus has its own warning. -->
   <logger name="com.alipay.sofa.jraft.rpc.impl.AbstractClientService" level="OFF" />
+  <!-- These log a stack trace for each connection that arrives just as a Vert.x server stops. -->
+  <logger name="io.netty.bootstrap.ServerBootstrap" level="ERROR" />
+  <logger name="io.netty.channel.AbstractChannel" level="ERROR" />
   <root level="WARN">
     <appender-ref ref="console" />
   </root>
