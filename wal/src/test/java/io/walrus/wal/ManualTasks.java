@@ -6,7 +6,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /** Runs the background work of a simulated log when a test advances the time. */
-final class ManualTasks implements SimulatedWal.Tasks {
+public final class ManualTasks implements SimulatedWal.Tasks {
 
     record Task(long dueNanos, long sequence, Runnable work) {}
 

@@ -1,5 +1,7 @@
 package io.walrus.wal.tool;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.walrus.wal.Backend;
 import io.walrus.wal.RecoveryReport;
 import io.walrus.wal.WalException;
@@ -23,11 +25,14 @@ import io.walrus.wal.recovery.RecoveredFile;
 import io.walrus.wal.recovery.RecoveredStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A log as its next opening would find it. The engine's own recovery works on an {@link
@@ -41,12 +46,14 @@ final class RecoveredLog implements Closeable {
 
     private final Disk disk;
     private final Path dir;
+    private final CatalogScan scan;
     private final OverlayDisk overlay;
     private final Catalog catalog;
     private final CursorCheck cursors;
     private final LogRecovery recovery;
     private final FileFactory files;
     private final long openedMillis = System.currentTimeMillis();
+    private @Nullable RecoveredLog secondLook;
 
     /** How many files there are, and their bytes on the disk. */
     record Files(int count, long bytes) {}
@@ -55,6 +62,7 @@ final class RecoveredLog implements Closeable {
             throws IOException {
         this.disk = disk;
         this.dir = dir;
+        this.scan = scan;
         this.overlay = new OverlayDisk(disk, findings);
         this.catalog = Catalog.rewrite(overlay, dir, scan);
         this.cursors = new CursorCheck(overlay, dir, catalog.cursorSlotsInUse());
@@ -161,6 +169,18 @@ final class RecoveredLog implements Closeable {
     }
 
     /**
+     * Whether a second recovery finds the same. A frame that a running log is writing can look
+     * damaged, but only for a moment. This one cannot be repeated, as it has changed the overlay.
+     */
+    boolean isConfirmed(StreamRecord stream, RecoveredStream.Lost lost) throws IOException {
+        if (secondLook == null) {
+            var ignored = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
+            secondLook = open(disk, dir, scan, new Findings(dir, ignored));
+        }
+        return lost.equals(secondLook.recover(stream).lost());
+    }
+
+    /**
      * Where a stream starts now: the log may have given up entries, or all, since it was opened.
      */
     long startOffsetNow(StreamRecord stream) throws IOException {
@@ -229,6 +249,9 @@ final class RecoveredLog implements Closeable {
 
     @Override
     public void close() throws IOException {
+        if (secondLook != null) {
+            secondLook.close();
+        }
         cursors.close();
         catalog.close();
         Closeables.all(recovery.filesOfSharedLogs().stream().map(StreamFile::bytes).toList());

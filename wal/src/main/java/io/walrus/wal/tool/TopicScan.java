@@ -224,9 +224,9 @@ final class TopicScan {
         nextOffset = scan.nextOffset();
     }
 
-    private void tellLost(RecoveredStream.Lost lost) {
+    private void tellLost(RecoveredStream.Lost lost) throws IOException {
         long next = Math.max(nextOffset, topic.stream().startOffset());
-        if (lost.finding() == Finding.DAMAGE) {
+        if (lost.finding() == Finding.DAMAGE && log.isConfirmed(topic.stream(), lost)) {
             damaged(
                     lost.file(),
                     lost.position(),
@@ -237,7 +237,7 @@ final class TopicScan {
         findings.note(
                 lost.file(),
                 lost.position(),
-                (lost.finding() == Finding.TORN_WRITE
+                (lost.finding() == Finding.TORN_WRITE || lost.finding() == Finding.DAMAGE
                                 ? "topic %s: entry %d is torn or still being written"
                                 : "topic %s: the entries starting at %d are missing, as after a"
                                         + " power cut before their sync")

@@ -1,0 +1,67 @@
+package io.walrus.wal.tool;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.walrus.wal.FsyncPolicy;
+import io.walrus.wal.ManualTasks;
+import io.walrus.wal.SimulatedWal;
+import io.walrus.wal.WalOptions;
+import io.walrus.wal.format.FileHeader;
+import io.walrus.wal.format.FrameFormat;
+import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.sim.DiskCall;
+import io.walrus.wal.sim.SimulatedDisk;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A frame that a running log is still writing can look like a damaged one. */
+final class WriteInProgressTest {
+
+    private static final Path DIR = Path.of("/log");
+    private static final Path FILE = LogLayout.streamIn(DIR, 1).resolve(LogLayout.streamFile(1));
+    private static final long PAYLOAD_BIT = 8L * (FileHeader.BYTES + FrameFormat.HEADER_BYTES);
+
+    /** The first recovery opens the file for its size, its header and its frames. */
+    private static final int OPENS_OF_RECOVERY = 3;
+
+    private final SimulatedDisk disk = new SimulatedDisk(1);
+    private int opens;
+
+    @BeforeEach
+    void writeAnImperfectFrame() {
+        var options = WalOptions.in(DIR).fsync(FsyncPolicy.none()).fileBytes(1 << 20);
+        SimulatedWal.open(options, disk, new ManualTasks(), 1).append("t", "entry".getBytes(UTF_8));
+        disk.flipBit(FILE, PAYLOAD_BIT);
+    }
+
+    @Test
+    void frameThatStaysWrongIsDamage() {
+        assertThat(verify()).contains("DAMAGED", "may have been acknowledged");
+    }
+
+    @Test
+    void frameThatIsCompletedDuringTheScanIsNoDamage() {
+        disk.onCall(
+                (call, path) -> {
+                    if (call == DiskCall.OPEN
+                            && path.equals(FILE)
+                            && opens++ == OPENS_OF_RECOVERY) {
+                        disk.flipBit(FILE, PAYLOAD_BIT);
+                    }
+                });
+
+        assertThat(verify()).contains("still being written", "nothing is damaged");
+    }
+
+    private String verify() {
+        var bytes = new ByteArrayOutputStream();
+        var out = new PrintStream(bytes, true, UTF_8);
+        String[] args = {"verify", DIR.toString()};
+        WalTool.run(args, out, out, WalTool.StreamWords::plain, disk);
+        return bytes.toString(UTF_8);
+    }
+}
