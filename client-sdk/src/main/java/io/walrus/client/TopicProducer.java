@@ -472,18 +472,10 @@ final class TopicProducer {
                 onFailure(
                         append,
                         command,
-                        failureOf(joined.size() == 1 ? command : append.plain, answer));
+                        AppendFailures.of(joined.size() == 1 ? command : append.plain, answer));
             }
         }
         advance();
-    }
-
-    /** The connection to a leader is closed when that node moves, although the client is open. */
-    private WalrusClientException failureOf(Command command, AsyncResult<Reply> answer) {
-        return connection != any && WalrusClientException.isClosed(answer.cause())
-                ? WalrusClientException.notSent(
-                        Kind.CANNOT_CONNECT, "the leader's address may have changed", null)
-                : AppendFailures.of(command, answer);
     }
 
     /** It shared a request with an earlier append that failed, and was not stored. */

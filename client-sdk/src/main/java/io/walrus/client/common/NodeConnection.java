@@ -47,4 +47,9 @@ public interface NodeConnection {
 
     /** Refuses new requests, and ends when the pending ones are answered. */
     Future<Void> close();
+
+    /** Closes it although the client stays open, so a request that it refuses may be retried. */
+    default void closeAsMoved() {
+        close();
+    }
 }

@@ -89,6 +89,7 @@ final class ConnectionRouter
 
     private LongConsumer whenThrottled = nanos -> {};
     private Runnable whenEnding = () -> {};
+    private boolean hasMoved;
 
     /** Only a client's home connection has one, and only if its options allow that. */
     private @Nullable LeaderRouter leaders;
@@ -186,7 +187,10 @@ final class ConnectionRouter
 
     @Override
     public Future<Reply> sendTry(Command command) {
-        Future<Reply> reply = main.send(command, (options.getRequestTimeoutMillis() + 1) / 2);
+        Future<Reply> reply =
+                hasMoved
+                        ? Future.failedFuture(Unsent.moved())
+                        : main.send(command, (options.getRequestTimeoutMillis() + 1) / 2);
         return client.meter()
                 .measure(
                         command,
@@ -446,6 +450,12 @@ final class ConnectionRouter
     @Override
     public Future<Void> close() {
         return Future.join(main.close(), longPolls.close()).mapEmpty();
+    }
+
+    @Override
+    public void closeAsMoved() {
+        hasMoved = true;
+        close();
     }
 
     /** Closes without waiting for replies, so all pending requests fail. */

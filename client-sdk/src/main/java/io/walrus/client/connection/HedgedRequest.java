@@ -2,14 +2,11 @@ package io.walrus.client.connection;
 
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.walrus.client.WalrusClientException;
-import io.walrus.client.WalrusClientException.Kind;
 import io.walrus.client.common.NodeConnection;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
 import java.util.Iterator;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A request that any node can answer. It is sent to one more node each second until one answers, so
@@ -31,7 +28,6 @@ final class HedgedRequest {
     private final Later later;
     private final Promise<Reply> answer = Promise.promise();
     private int unanswered;
-    private @Nullable Throwable reason;
 
     /**
      * @param connections in the order in which they are asked; one at least
@@ -71,16 +67,10 @@ final class HedgedRequest {
 
     private void fail(Throwable failure) {
         unanswered--;
-        // The connection to a node that has moved is closed, although the client is not.
-        boolean isClosed =
-                failure instanceof WalrusClientException known && known.kind() == Kind.CLOSED;
-        if (reason == null || !isClosed) {
-            reason = failure;
-        }
         if (connections.hasNext()) {
             askNext();
         } else if (unanswered == 0) {
-            answer.tryFail(reason);
+            answer.tryFail(failure);
         }
     }
 }

@@ -112,7 +112,7 @@ final class LeaderConnections implements Leaders {
         NodeConnection former = connections.remove(address);
         if (former != null) {
             lastAnswered = lastAnswered == former ? any : lastAnswered;
-            former.close();
+            former.closeAsMoved();
         }
     }
 

@@ -14,6 +14,10 @@ final class Unsent {
         return of(Kind.CLOSED, AdmissionGate.WHY_CLOSED);
     }
 
+    static WalrusClientException moved() {
+        return of(Kind.CANNOT_CONNECT, "the node is no longer at this address");
+    }
+
     static WalrusClientException overloaded(AdmissionGate gate) {
         return of(Kind.OVERLOADED, gate.whyFull());
     }

@@ -61,17 +61,6 @@ final class LeaderConnectionsTest {
         assertThat(asked).containsExactly("stays:1", "stays:1", "any");
     }
 
-    @Test
-    void lookupDoesNotFailAsClosedUnlessEveryConnectionIs() {
-        leaders.to(1);
-        unreachable = "any stays:1";
-        closed.add("before:1");
-        assertThat(leaders.ask(new Command.State("t")).cause()).hasMessage("down");
-
-        closed.addAll(List.of("any", "stays:1"));
-        assertThat(leaders.ask(new Command.State("t")).cause()).hasMessage("the client is closed");
-    }
-
     private final class Connection implements NodeConnection {
         private final String address;
 
@@ -86,9 +75,6 @@ final class LeaderConnectionsTest {
         @Override
         public Future<Reply> sendTry(Command command) {
             asked.add(address);
-            if (closed.contains(address)) {
-                return Future.failedFuture(Unsent.closed());
-            }
             return unreachable.contains(address) ? Future.failedFuture("down") : metrics();
         }
 
