@@ -21,7 +21,6 @@ import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.health.LossMark;
 import io.walrus.wal.recovery.LogRecovery;
-import io.walrus.wal.recovery.RecoveredFile;
 import io.walrus.wal.recovery.RecoveredStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -130,15 +129,6 @@ final class RecoveredLog implements Closeable {
         return header.createdMillis() >= openedMillis;
     }
 
-    /** A running log may write a new file's header between two of the recovery's reads. */
-    boolean hasHeaderNow(StreamRecord stream, StreamFile file) throws IOException {
-        try (DiskFile opened = overlay.openReadOnly(file.path())) {
-            return RecoveredFile.hasHeader(opened, stream.id(), file.seq());
-        } catch (NoSuchFileException removed) {
-            return false;
-        }
-    }
-
     private void replayJournal(Findings findings) throws IOException {
         while (true) {
             try {
@@ -168,16 +158,16 @@ final class RecoveredLog implements Closeable {
         }
     }
 
-    /**
-     * Whether a second recovery finds the same. A frame that a running log is writing can look
-     * damaged, but only for a moment. This one cannot be repeated, as it has changed the overlay.
-     */
-    boolean isConfirmed(StreamRecord stream, RecoveredStream.Lost lost) throws IOException {
+    /** Returns a later recovery of the same log. This one cannot be repeated on its own overlay. */
+    RecoveredLog secondLook() throws IOException {
         if (secondLook == null) {
-            var ignored = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
-            secondLook = open(disk, dir, scan, new Findings(dir, ignored));
+            secondLook = open(disk, dir, scan, silentFindings());
         }
-        return lost.equals(secondLook.recover(stream).lost());
+        return secondLook;
+    }
+
+    Findings silentFindings() {
+        return new Findings(dir, new PrintStream(OutputStream.nullOutputStream(), false, UTF_8));
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.walrus.wal.tool;
 
+import static java.util.stream.Collectors.toSet;
+
 import io.walrus.wal.WalException;
 import io.walrus.wal.disk.DiskFile;
 import io.walrus.wal.file.ChannelFileIo;
@@ -15,8 +17,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /** Reads every frame of a topic that recovery keeps, and says what is missing between them. */
 final class TopicScan {
@@ -38,9 +42,14 @@ final class TopicScan {
         }
     }
 
+    private record Place(Path file, long position) {}
+
+    private record Damage(Place place, String what) {}
+
     private final RecoveredLog log;
     private final Topic topic;
     private final Findings findings;
+    private final List<Damage> damages = new ArrayList<>();
     private long entries;
     private long payloadBytes;
 
@@ -57,6 +66,38 @@ final class TopicScan {
 
     /** Reads from the file that holds an offset. */
     Totals run(long fromOffset, FrameVisitor visitor) throws IOException {
+        Totals totals = scan(fromOffset, visitor);
+        if (!damages.isEmpty()) {
+            tellLastingDamage(fromOffset);
+        }
+        return totals;
+    }
+
+    /** What a running log is writing can look damaged, but only for a moment. */
+    private void tellLastingDamage(long fromOffset) throws IOException {
+        var second = new TopicScan(log.secondLook(), topic, log.silentFindings());
+        second.scan(
+                fromOffset,
+                (bytes, at) -> {
+                    if (stopped && FrameFormat.firstOffset(bytes, at) >= nextOffset) {
+                        second.stop();
+                    }
+                });
+        Set<Place> lasting = second.damages.stream().map(Damage::place).collect(toSet());
+        for (Damage damage : damages) {
+            Place place = damage.place();
+            if (lasting.contains(place)) {
+                findings.damaged(place.file(), place.position(), damage.what());
+            } else {
+                findings.note(
+                        place.file(),
+                        place.position(),
+                        "the running log changed this place during the scan");
+            }
+        }
+    }
+
+    private Totals scan(long fromOffset, FrameVisitor visitor) throws IOException {
         RecoveredLog.Files onDisk = log.filesOf(topic.stream());
         RecoveredStream found = log.recover(topic.stream());
         List<RecoveredFile> files = found.files();
@@ -139,11 +180,6 @@ final class TopicScan {
     }
 
     private void read(RecoveredFile file, boolean last, FrameVisitor visitor) throws IOException {
-        if (file.header() == null && log.hasHeaderNow(topic.stream(), file.file())) {
-            findings.note(file.path(), 0, "the running log started this file during the scan");
-            stop();
-            return;
-        }
         if (file.header() == null) {
             damaged(
                     file.path(),
@@ -224,9 +260,9 @@ final class TopicScan {
         nextOffset = scan.nextOffset();
     }
 
-    private void tellLost(RecoveredStream.Lost lost) throws IOException {
+    private void tellLost(RecoveredStream.Lost lost) {
         long next = Math.max(nextOffset, topic.stream().startOffset());
-        if (lost.finding() == Finding.DAMAGE && log.isConfirmed(topic.stream(), lost)) {
+        if (lost.finding() == Finding.DAMAGE) {
             damaged(
                     lost.file(),
                     lost.position(),
@@ -237,7 +273,7 @@ final class TopicScan {
         findings.note(
                 lost.file(),
                 lost.position(),
-                (lost.finding() == Finding.TORN_WRITE || lost.finding() == Finding.DAMAGE
+                (lost.finding() == Finding.TORN_WRITE
                                 ? "topic %s: entry %d is torn or still being written"
                                 : "topic %s: the entries starting at %d are missing, as after a"
                                         + " power cut before their sync")
@@ -256,6 +292,7 @@ final class TopicScan {
     }
 
     private void damaged(Path file, long position, String what) {
-        findings.damaged(file, position, "topic %s: %s".formatted(topic.name(), what));
+        String text = "topic %s: %s".formatted(topic.name(), what);
+        damages.add(new Damage(new Place(file, position), text));
     }
 }

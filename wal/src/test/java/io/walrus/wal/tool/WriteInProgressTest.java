@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.ManualTasks;
 import io.walrus.wal.SimulatedWal;
+import io.walrus.wal.Wal;
 import io.walrus.wal.WalOptions;
 import io.walrus.wal.format.FileHeader;
 import io.walrus.wal.format.FrameFormat;
@@ -29,12 +30,14 @@ final class WriteInProgressTest {
     private static final int OPENS_OF_RECOVERY = 3;
 
     private final SimulatedDisk disk = new SimulatedDisk(1);
+    private final WalOptions options =
+            WalOptions.in(DIR).fsync(FsyncPolicy.none()).fileBytes(1 << 20);
+    private final Wal wal = SimulatedWal.open(options, disk, new ManualTasks(), 1);
     private int opens;
 
     @BeforeEach
     void writeAnImperfectFrame() {
-        var options = WalOptions.in(DIR).fsync(FsyncPolicy.none()).fileBytes(1 << 20);
-        SimulatedWal.open(options, disk, new ManualTasks(), 1).append("t", "entry".getBytes(UTF_8));
+        wal.append("t", "entry".getBytes(UTF_8));
         disk.flipBit(FILE, PAYLOAD_BIT);
     }
 
@@ -45,16 +48,26 @@ final class WriteInProgressTest {
 
     @Test
     void frameThatIsCompletedDuringTheScanIsNoDamage() {
+        completeTheFrameAtOpen(OPENS_OF_RECOVERY);
+
+        assertThat(verify()).contains("changed this place", "nothing is damaged");
+    }
+
+    @Test
+    void frameBeforeALaterOneIsNoDamageEitherIfItIsCompletedDuringTheScan() {
+        wal.append("t", "later".getBytes(UTF_8));
+        completeTheFrameAtOpen(OPENS_OF_RECOVERY + 3);
+
+        assertThat(verify()).contains("changed this place", "nothing is damaged");
+    }
+
+    private void completeTheFrameAtOpen(int earlierOpens) {
         disk.onCall(
                 (call, path) -> {
-                    if (call == DiskCall.OPEN
-                            && path.equals(FILE)
-                            && opens++ == OPENS_OF_RECOVERY) {
+                    if (call == DiskCall.OPEN && path.equals(FILE) && opens++ == earlierOpens) {
                         disk.flipBit(FILE, PAYLOAD_BIT);
                     }
                 });
-
-        assertThat(verify()).contains("still being written", "nothing is damaged");
     }
 
     private String verify() {
