@@ -43,17 +43,18 @@ final class ScriptedTransactionLossTest {
 
     /**
      * A partition would take the new transaction's records for repetitions of the old one's. The
-     * coordinator syncs its state, so the disks must also drop writes that they have confirmed.
+     * coordinator syncs its state, so it loses that only if the disks drop confirmed writes.
      */
-    @Test
-    void coordinatorThatHasLostItsLatestStateDoesNotGrantAnEpochAgain() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void coordinatorThatHasLostItsLatestStateDoesNotGrantAnEpochAgain(boolean dropsConfirmed) {
         Script.run(
                 new Timeline(1, Optional.empty()),
                 3,
-                ScriptedTransactionLossTest::commitAfterPowerCut);
+                script -> commitAfterPowerCut(script, dropsConfirmed));
     }
 
-    private static void commitAfterPowerCut(Script script) {
+    private static void commitAfterPowerCut(Script script, boolean dropsConfirmed) {
         Cluster cluster = script.cluster;
         restartWithoutSyncs(cluster);
         var before = new ScriptedProducer(script, "shop");
@@ -67,7 +68,7 @@ final class ScriptedTransactionLossTest {
         script.clients.insist(new Command.Roll(Script.TOPIC));
         cluster.time.runFor(200);
 
-        blackOut(cluster, earlier);
+        blackOut(cluster, dropsConfirmed ? earlier : Map.of());
         var after = new ScriptedProducer(script, "shop");
         after.append(Script.TOPIC, "new");
         after.commit();
@@ -85,15 +86,16 @@ final class ScriptedTransactionLossTest {
         return all;
     }
 
-    @Test
-    void commitIsCompletedIfAPowerCutTakesOnlyItsMarker() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void commitIsCompletedIfAPowerCutTakesOnlyItsMarker(boolean dropsConfirmed) {
         Script.run(
                 new Timeline(1, Optional.empty()),
                 3,
-                ScriptedTransactionLossTest::loseOnlyTheMarker);
+                script -> loseOnlyTheMarker(script, dropsConfirmed));
     }
 
-    private static void loseOnlyTheMarker(Script script) {
+    private static void loseOnlyTheMarker(Script script, boolean dropsConfirmed) {
         restartWithoutSyncs(script.cluster);
         var producer = new ScriptedProducer(script, "shop");
         producer.append(Script.TOPIC, "synced");
@@ -106,7 +108,7 @@ final class ScriptedTransactionLossTest {
         script.cluster.time.runFor(200);
         script.clients.insist(new Command.Roll(TransactionScript.stateTopicOf("shop")));
 
-        blackOut(script.cluster, earlier);
+        blackOut(script.cluster, dropsConfirmed ? earlier : Map.of());
 
         assertThat(script.read(script.cluster.machine(1))).containsExactly("synced");
     }
