@@ -74,6 +74,20 @@ final class SharedFilesTest {
         assertThat(wal.offsetAtTime("t0", Instant.EPOCH)).hasValue(0);
     }
 
+    /** Recovery makes a damaged file durable, so the entries before it must be durable too. */
+    @Test
+    void powerCutAfterDamageInAnOwnFileKeepsTheSharedEntriesBeforeIt() {
+        IntStream.range(0, 1_000).forEach(entry -> append(0, 1, entry));
+        damage(text(0, 900));
+        restartOn(disk.processCrash());
+
+        restartOn(disk.crashKeeping(false));
+
+        assertThat(wal.recovery().damages())
+                .extracting(RecoveryReport.Damage::offset)
+                .containsExactly(900L);
+    }
+
     @Test
     void deletingTopicsFreesTheirSpace() {
         fill();

@@ -198,6 +198,9 @@ public final class LogRecovery {
             if (!shared.hasDamage()) {
                 own.afterIntactSharedLogs(frames != null);
             }
+            if (frames != null) {
+                own.follow(this::filesOfSharedLogs);
+            }
             found = own.run();
         } else {
             found = new RecoveredStream(List.of(), 0, ownStart, 0, null, null, false, null);

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -55,6 +56,7 @@ final class StreamRecovery {
     private boolean endsInGarbage;
     private boolean areSharedLogsIntact;
     private boolean hasSharedFrames;
+    private Supplier<List<StreamFile>> precedingFiles = List::of;
 
     StreamRecovery(
             Disk disk,
@@ -78,6 +80,11 @@ final class StreamRecovery {
     void afterIntactSharedLogs(boolean hasFrames) {
         areSharedLogsIntact = true;
         hasSharedFrames = hasFrames;
+    }
+
+    /** Names the shared files, some of which hold the stream's earlier entries. */
+    void follow(Supplier<List<StreamFile>> sharedFiles) {
+        precedingFiles = sharedFiles;
     }
 
     RecoveredStream run() throws IOException {
@@ -404,6 +411,11 @@ final class StreamRecovery {
             settle(found.get(at), scan.scan(at), at + 1 == kept);
         }
         if (!scan.gaps().isEmpty()) {
+            for (StreamFile shared : precedingFiles.get()) {
+                if (shared.isBehind()) {
+                    makeDurable(shared);
+                }
+            }
             for (int at = 0; at < kept; at++) {
                 if (scan.scan(at) != null) {
                     keepForGood(found.get(at));
@@ -518,10 +530,8 @@ final class StreamRecovery {
     private void keepForGood(RecoveredFile found) throws IOException {
         int used = found.file().usedBytes();
         long end = found.file().endOffset();
-        disk.syncDirectory(dir);
-        unsynced.rewrite(found.path(), 0, used);
+        makeDurable(found.file());
         try (DiskFile file = disk.open(found.path())) {
-            file.force();
             ByteBuffer bytes = LittleEndian.allocate(FileHeader.BYTES);
             found.header().write(bytes, 0);
             new FileHeader.Mark(used, (int) (end - found.header().firstOffset()))
@@ -530,6 +540,15 @@ final class StreamRecovery {
             file.force();
         }
         found.file().foundIndexed(found.header(), used, used, end);
+    }
+
+    private void makeDurable(StreamFile file) throws IOException {
+        disk.syncDirectory(dir.getParent());
+        disk.syncDirectory(file.path().getParent());
+        unsynced.rewrite(file.path(), 0, file.usedBytes());
+        try (DiskFile opened = disk.open(file.path())) {
+            opened.force();
+        }
     }
 
     /** Forced, because what comes after it must never see the old bytes again. */
