@@ -466,6 +466,10 @@ final class Consensus {
                         : member.continues(registered));
     }
 
+    void takeOverFrom(Member leader, Set<Integer> starved) {
+        termOf(leader).ifPresent(now -> now.takeovers().starved(starved));
+    }
+
     private Optional<Term> termOf(Member leader) {
         return Optional.ofNullable(term).filter(now -> now.leader().equals(leader));
     }

@@ -2,6 +2,7 @@ package io.walrus.it.simulation;
 
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.lease.MemberGossip;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -76,5 +77,10 @@ final class Gossip implements MemberGossip {
     @Override
     public boolean isMetadataLeader() {
         return cluster.consensus.leader().filter(member::equals).isPresent();
+    }
+
+    @Override
+    public void takeOverFrom(Set<Integer> starved) {
+        cluster.consensus.takeOverFrom(member, starved);
     }
 }

@@ -26,6 +26,7 @@ final class NodeProcess implements Scheduler {
     private final Deque<Runnable> held = new ArrayDeque<>();
     private boolean isAlive = true;
     private boolean isPaused;
+    private long lateMillis;
 
     NodeProcess(int id, Timeline time, LongSupplier clockErrorMillis) {
         this.id = id;
@@ -47,7 +48,12 @@ final class NodeProcess implements Scheduler {
 
     @Override
     public void schedule(long delayMillis, Runnable work) {
-        time.afterMillis(delayMillis, () -> runInTurn(this, work));
+        time.afterMillis(delayMillis + lateMillis, () -> runInTurn(this, work));
+    }
+
+    /** Makes new timers late, as if their thread were starved. Heartbeats have their own thread. */
+    void delayTimers(long millis) {
+        lateMillis = millis;
     }
 
     void afterNanos(long nanos, Runnable work) {
@@ -69,12 +75,12 @@ final class NodeProcess implements Scheduler {
     }
 
     void every(long millis, Runnable work) {
-        schedule(
-                millis,
+        Runnable repeat =
                 () -> {
                     every(millis, work);
                     work.run();
-                });
+                };
+        time.afterMillis(millis, () -> runInTurn(this, repeat));
     }
 
     /** Serves a request once the processor has spent its cost. */

@@ -2,6 +2,7 @@ package io.walrus.node.routing;
 
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.lease.MemberGossip;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
@@ -21,4 +22,7 @@ final class NoGossip implements MemberGossip {
     public boolean isMetadataLeader() {
         return true;
     }
+
+    @Override
+    public void takeOverFrom(Set<Integer> starved) {}
 }

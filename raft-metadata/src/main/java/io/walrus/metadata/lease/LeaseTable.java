@@ -21,6 +21,7 @@ public final class LeaseTable {
     private final Map<Integer, Long> expiryNanosByNode = new HashMap<>();
     private final Map<Integer, Long> heardNanosByNode = new HashMap<>();
     private final Set<Integer> fenced = new HashSet<>();
+    private final Set<Integer> withheld = new HashSet<>();
     private long tookOverNanos;
     private long earlierGrantNanos;
 
@@ -35,6 +36,7 @@ public final class LeaseTable {
         expiryNanosByNode.clear();
         heardNanosByNode.clear();
         fenced.clear();
+        withheld.clear();
         tookOverNanos = nowNanos;
         earlierGrantNanos = nowNanos;
     }
@@ -48,10 +50,11 @@ public final class LeaseTable {
 
     /**
      * Grants a lease from a heartbeat received at that time. False if the node is fenced: its
-     * segments are being given away, and it must not get a lease before that is in the state.
+     * segments are being given away, and it must not get a lease before that is in the state. It is
+     * also false if the lease is withheld.
      */
     public boolean grant(int nodeId, long receivedNanos) {
-        if (fenced.contains(nodeId)) {
+        if (fenced.contains(nodeId) || withheld.contains(nodeId)) {
             return false;
         }
         expiryNanosByNode.merge(
@@ -101,6 +104,11 @@ public final class LeaseTable {
         }
         fenced.add(nodeId);
         return true;
+    }
+
+    /** Stops or resumes renewing the node's lease. Returns whether that has changed anything. */
+    boolean withhold(int nodeId, boolean isWithheld) {
+        return isWithheld ? withheld.add(nodeId) : withheld.remove(nodeId);
     }
 
     /** Ends the fence, once what it protected is in the state or certainly never will be. */

@@ -1,6 +1,7 @@
 package io.walrus.metadata.lease;
 
 import io.walrus.metadata.NodeMetadata;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 
@@ -17,4 +18,9 @@ public interface MemberGossip {
     void answerWith(UnaryOperator<byte[]> handler);
 
     boolean isMetadataLeader();
+
+    /**
+     * Replaces the nodes that this one, as metadata leader, treats as {@link Takeovers#starved}.
+     */
+    void takeOverFrom(Set<Integer> starved);
 }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * The decisions of the metadata leader about leases: which node gets one, which open segments move
  * away from a node whose lease has expired, and which proposals must wait for a lease to expire.
  *
- * <p>Not thread-safe. It does no I/O, and times come in as arguments.
+ * <p>Not thread-safe, except for {@link #starved}. It does no I/O, and times come in as arguments.
  */
 public final class Takeovers {
 
@@ -61,6 +61,8 @@ public final class Takeovers {
 
     /** The nodes that get no lease until the outcome of a proposal is known. */
     private final Map<ProposalId, Integer> fencedFor = new HashMap<>();
+
+    private volatile Set<Integer> starved = Set.of();
 
     /** The members at the last check that found no open segment on a lost store. */
     private @Nullable SortedMap<Integer, NodeMetadata> nodesWithoutLoss;
@@ -90,6 +92,14 @@ public final class Takeovers {
 
     public void onChange(ViewChange change) {
         silent.onChange(change);
+    }
+
+    /**
+     * Sets the nodes that have too little CPU time to hand over their segments. Their leases are
+     * not renewed until they are drained and lead nothing, so they fail over like silent nodes.
+     */
+    public void starved(Set<Integer> nodes) {
+        starved = nodes;
     }
 
     /** Proposes seals for nodes without a lease; call it once per heartbeat period. */
@@ -187,14 +197,22 @@ public final class Takeovers {
     }
 
     private void takeOverFrom(ClusterMetadata view, int nodeId, long nowNanos) {
-        if (leases.mayHold(nodeId, nowNanos)) {
-            silent.isBack(nodeId);
-            return;
+        boolean isStarved = starved.contains(nodeId);
+        boolean isWithheld =
+                isStarved && !(view.isDraining(nodeId) && silent.ledBy(nodeId, view).isEmpty());
+        if (leases.withhold(nodeId, isWithheld) && isWithheld) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "Node {0} works too slowly to hand over its topics, so its lease is not renewed",
+                    nodeId);
         }
         // A node that is heard keeps its segments, since only the renewal of its lease is late.
-        boolean isSilent = leases.isSilent(nodeId, nowNanos);
-        if (!isSilent) {
+        boolean isSilent = isWithheld || leases.isSilent(nodeId, nowNanos);
+        if (!isSilent && !isStarved) {
             silent.isBack(nodeId);
+        }
+        if (leases.mayHold(nodeId, nowNanos)) {
+            return;
         }
         List<BeginSeal> seals =
                 isSilent

@@ -41,7 +41,7 @@ final class DrainPolicy {
     static final long BRIEF_MILLIS = 15_000;
 
     /** Long enough to learn whether the other nodes have the same trouble. */
-    private static final long SUSPECT_MILLIS = 900;
+    static final long SUSPECT_MILLIS = 900;
 
     /** Longer than an election, during which no node counts as live. */
     private static final long WAIT_MILLIS_MIN = 3_000;

@@ -40,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -90,6 +91,7 @@ public final class NodeMonitor implements MaintainedPart {
     private final Load requests;
     private final Reports reports = new Reports();
     private final Absences absences = new Absences();
+    private final StarvedPeers starved = new StarvedPeers();
     private final AtomicBoolean isAwaitingLoops = new AtomicBoolean();
 
     /** The probed nodes that have not been sent this round's message yet. */
@@ -262,8 +264,11 @@ public final class NodeMonitor implements MaintainedPart {
         Report own = ownReport(work, !hasOneBadLink && isBusy(now), now);
         reports.add(new Reports.Message(own, List.of()), now);
         current = reports.current(members, now);
-        var diagnosis = new Diagnosis(own, current, members, live, view.draining());
+        Function<Report, Diagnosis> diagnosisOf =
+                report -> new Diagnosis(report, current, members, live, view.draining());
+        Diagnosis diagnosis = diagnosisOf.apply(own);
         copyVerdicts(diagnosis, now);
+        gossip.takeOverFrom(starved.update(peersToJudge(), diagnosisOf, now));
         absences.follow(view, now);
         absences.followLeases(view, self.nodeId(), live, now);
         limitLeaders(view, now);
@@ -283,6 +288,12 @@ public final class NodeMonitor implements MaintainedPart {
                             network.isNotable(),
                             network.hasDropped() && hasLease && !hasOneBadLink);
         }
+    }
+
+    private List<Report> peersToJudge() {
+        return gossip.isMetadataLeader()
+                ? current.values().stream().filter(one -> one.node() != self.nodeId()).toList()
+                : List.of();
     }
 
     /** A member with a new address starts afresh, because it may be farther away. */

@@ -22,6 +22,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -187,6 +188,11 @@ public final class LeaseGranter {
                 executor.later(TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1, this::takeOver);
             }
         }
+    }
+
+    /** Any thread; see {@link Takeovers#starved}. */
+    public void starved(Set<Integer> nodes) {
+        takeovers.starved(nodes);
     }
 
     private boolean wasPaused() {

@@ -81,7 +81,7 @@ public final class ClusterMember {
     private final MetadataStateMachine stateMachine;
     private final LeaderContacts contacts;
     private final EarlierLeaders earlierLeaders;
-    private final LeaseGranter leader;
+    final LeaseGranter leader;
     private final Voters voters;
     private final LeaderHandover handover;
     private final MetadataCodec codec = new MetadataCodec();

@@ -7,6 +7,7 @@ import io.walrus.metadata.lease.MemberGossip;
 import io.walrus.metadata.raft.transport.PortFrame;
 import io.walrus.metadata.raft.transport.PortNames;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -53,5 +54,10 @@ public final class RaftGossip implements MemberGossip {
     @Override
     public boolean isMetadataLeader() {
         return member.raftNode.state() == State.STATE_LEADER;
+    }
+
+    @Override
+    public void takeOverFrom(Set<Integer> starved) {
+        member.leader.starved(starved);
     }
 }
