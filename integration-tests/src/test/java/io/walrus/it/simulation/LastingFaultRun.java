@@ -164,6 +164,23 @@ final class LastingFaultRun {
         }
     }
 
+    /** Limits a follower's processor, until its timers run too seldom to drain it in time. */
+    void holdStarvedFollower() {
+        awaitStarted();
+        int node = nodeWith(Role.FOLLOWER, Set.of());
+        describe("node %d is starved".formatted(node));
+        Runnable cure = Sickness.CPU_LIMIT.begin(cluster, cluster.machine(node), 0);
+        NodeProcess process = node(node).process();
+        process.delayTimers(300);
+        time.afterMillis(5_000, () -> process.delayTimers(12_000));
+        time.runFor(RECOVERY_MILLIS);
+        checkService(Set.of(node), NODE_CODES, NO_RELAPSE_MILLIS);
+        time.note("the fault ends");
+        cure.run();
+        process.delayTimers(0);
+        checkGradualReturn(Set.of(node));
+    }
+
     /** Ends after the probes, because this load would soon fill the simulated disks. */
     void holdSicknessUnderHeavyLoad(Sickness sickness) {
         awaitStarted();
@@ -250,6 +267,22 @@ final class LastingFaultRun {
             time.runFor(STALL_MILLIS);
             node(node).process().resume();
         }
+        checkWaitAfterFailover(node);
+    }
+
+    /** The node has its lease again at once, so few of its peers' rounds find it without one. */
+    void pauseOnlyUntilTheTakeover() {
+        awaitStarted();
+        int node = nodeWith(Role.FOLLOWER, Set.of());
+        describe("a brief pause of node %d".formatted(node));
+        node(node).process().pause();
+        time.runUntil(
+                () -> DiskFaults.ledBy(cluster, cluster.machine(node)).isEmpty(), STALL_MILLIS);
+        node(node).process().resume();
+        checkWaitAfterFailover(node);
+    }
+
+    private void checkWaitAfterFailover(int node) {
         crashing = Set.of(node);
         watchRoles(crashing, cluster.metadataLeader(), time.millis() + AFTER_CRASH_MILLIS);
         time.runFor(AFTER_CRASH_MILLIS);

@@ -64,6 +64,13 @@ final class LastingFaultSimulationTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    @Tag("slow")
+    void metadataLeaderTakesOverFromAFollowerThatIsTooSlowToDrain(int nodes) {
+        assertPasses(nodes, 3, LastingFaultRun::holdStarvedFollower);
+    }
+
     @Test
     @Tag("slow")
     void workThatASlowMetadataLeaderHasTakenFromItsPeersIsNoExcuse() {
@@ -94,6 +101,12 @@ final class LastingFaultSimulationTest {
     @Tag("slow")
     void nodeLeadsNothingForHalfAMinuteAfterAFailover(boolean crashes) {
         assertPasses(3, 3, run -> run.failOnce(crashes));
+    }
+
+    @Test
+    @Tag("slow")
+    void nodeAlsoWaitsIfItsLeaseReturnsAtOnce() {
+        assertPasses(3, 3, LastingFaultRun::pauseOnlyUntilTheTakeover);
     }
 
     @ParameterizedTest

@@ -9,8 +9,6 @@ enum Sickness {
     PAUSES,
     /** The processor can serve only 25 requests a second. */
     CPU_LIMIT,
-    /** Likewise, and after five seconds its timers run too seldom to drain it in time. */
-    STARVED,
     /** The node can send less than half of what its share of a {@link SteadyLoad} needs. */
     NARROW_LINK,
     /** The process is killed every eight seconds, and is down for two of them. */
@@ -18,7 +16,6 @@ enum Sickness {
     /** The process pauses only while it leads, as if the work filled its heap. */
     PAUSES_WHILE_LEADING;
 
-    private static final Limit SLOW_PROCESSOR = Limit.ofProcessor(40_000, 1_000_000);
     private static final int PAUSE_MILLIS = 1_000;
     private static final int UP_MILLIS = 6_000;
     private static final int DOWN_MILLIS = 2_000;
@@ -29,8 +26,7 @@ enum Sickness {
         var course = new Course(cluster, machine);
         switch (this) {
             case PAUSES -> course.keepPausing(() -> true);
-            case CPU_LIMIT -> machine.limitProcessor(SLOW_PROCESSOR);
-            case STARVED -> course.starve();
+            case CPU_LIMIT -> machine.limitProcessor(Limit.ofProcessor(40_000, 1_000_000));
             case NARROW_LINK -> cluster.network.limitSending(machine.id, loadBytesPerSecond / 4);
             case CRASH_LOOP -> course.keepCrashing();
             case PAUSES_WHILE_LEADING ->
@@ -42,10 +38,7 @@ enum Sickness {
     private void end(Course course) {
         course.isOver = true;
         switch (this) {
-            case CPU_LIMIT, STARVED -> {
-                course.machine.limitProcessor(Limit.NONE);
-                course.delayTimers(0);
-            }
+            case CPU_LIMIT -> course.machine.limitProcessor(Limit.NONE);
             case NARROW_LINK -> course.cluster.network.limitSending(course.machine.id, 0);
             case CRASH_LOOP -> course.machine.start();
             case PAUSES, PAUSES_WHILE_LEADING -> course.resume();
@@ -73,16 +66,6 @@ enum Sickness {
 
         void resume() {
             machine.running().ifPresent(node -> node.process().resume());
-        }
-
-        void starve() {
-            machine.limitProcessor(SLOW_PROCESSOR);
-            delayTimers(300);
-            after(5_000, () -> delayTimers(12_000));
-        }
-
-        void delayTimers(long millis) {
-            machine.running().ifPresent(node -> node.process().delayTimers(millis));
         }
 
         void keepCrashing() {

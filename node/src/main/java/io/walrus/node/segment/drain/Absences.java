@@ -2,6 +2,10 @@ package io.walrus.node.segment.drain;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentMetadata;
+import io.walrus.metadata.SegmentState;
+import io.walrus.metadata.TopicMetadata;
+import io.walrus.metadata.ViewChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +47,10 @@ final class Absences {
             waitEndMillis = isLeaving ? now : now + Math.max(WAIT_MILLIS_MIN, 2 * loopMillis);
         }
 
+        void waitFrom(long now) {
+            waitEndMillis = Math.max(waitEndMillis, now + WAIT_MILLIS_MIN);
+        }
+
         boolean isExpectedToCrash(long now) {
             return crashesInARow >= LOOP_CRASHES && now - startedMillis < loopMillis * 5 / 4;
         }
@@ -70,6 +78,30 @@ final class Absences {
         return hasRestart;
     }
 
+    /**
+     * Returns whether a running node has just lost a segment. Its lease may be back before the next
+     * round, which would then miss the failover.
+     */
+    boolean followTakeovers(ViewChange change, long nowMillis) {
+        boolean hasTakeover = false;
+        for (String name : change.topics().orElse(Set.of())) {
+            Optional<SegmentMetadata> lost = change.view().topic(name).flatMap(Absences::lostIn);
+            Peer peer = lost.map(segment -> peers.get(segment.leaderNode())).orElse(null);
+            if (peer != null && !peer.isLeaving && peer.boot == lost.orElseThrow().leaderBoot()) {
+                peer.waitFrom(nowMillis);
+                hasTakeover = true;
+            }
+        }
+        return hasTakeover;
+    }
+
+    private static Optional<SegmentMetadata> lostIn(TopicMetadata topic) {
+        SegmentMetadata last = topic.lastSegment();
+        return topic.segmentBefore(last.number())
+                .filter(one -> one.state() == SegmentState.SEALING)
+                .filter(one -> one.leaderNode() != last.leaderNode());
+    }
+
     /** Call it in each round. Just after an election, even a healthy node may not be live yet. */
     void followLeases(ClusterMetadata view, int self, Set<Integer> live, long nowMillis) {
         for (NodeMetadata node : view.nodes().values()) {
@@ -79,7 +111,7 @@ final class Absences {
                 peer.boot = node.boot();
                 peer.isLeaving = view.isDraining(node.id());
             } else if (peer != null && !peer.isLeaving && wasLive && live.contains(self)) {
-                peer.waitEndMillis = Math.max(peer.waitEndMillis, nowMillis + WAIT_MILLIS_MIN);
+                peer.waitFrom(nowMillis);
             }
         }
         wasLive = live.contains(self);

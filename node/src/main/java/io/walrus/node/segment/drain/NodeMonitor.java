@@ -194,7 +194,8 @@ public final class NodeMonitor implements MaintainedPart {
 
     @Override
     public synchronized void onChange(ViewChange change) {
-        if (absences.follow(change.view(), nowMillis())) {
+        boolean hasRestart = absences.follow(change.view(), nowMillis());
+        if (absences.followTakeovers(change, nowMillis()) || hasRestart) {
             limitLeaders(change.view(), nowMillis());
         }
         if (change.view().nodes().size() > 1) {

@@ -9,8 +9,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Diagnoses the peers whose processes hardly run. Such a node needs seconds for each step of its
@@ -18,7 +18,8 @@ import java.util.function.Function;
  */
 final class StarvedPeers {
 
-    private record Suspicion(Finding finding, long sinceMillis) {}
+    /** Only a suspicion that has lasted is a verdict, which takes less evidence to keep. */
+    private record Suspicion(long sinceMillis, Optional<Finding> verdict) {}
 
     private Map<Integer, Suspicion> suspicions = Map.of();
 
@@ -32,19 +33,20 @@ final class StarvedPeers {
                 long since = before.map(Suspicion::sinceMillis).orElse(nowMillis);
                 diagnosisOf
                         .apply(peer)
-                        .finding(before.map(Suspicion::finding).or(peer::finding))
+                        .finding(before.flatMap(Suspicion::verdict).or(peer::finding))
                         .filter(found -> found.sickness() == Sickness.PROCESS_SLOW)
-                        .ifPresent(found -> next.put(peer.node(), new Suspicion(found, since)));
+                        .ifPresent(found -> next.put(peer.node(), at(found, since, nowMillis)));
             }
         }
         suspicions = next;
-        var starved = new TreeSet<Integer>();
-        next.forEach(
-                (node, suspicion) -> {
-                    if (nowMillis - suspicion.sinceMillis() >= DrainPolicy.SUSPECT_MILLIS) {
-                        starved.add(node);
-                    }
-                });
-        return starved;
+        return next.entrySet().stream()
+                .filter(one -> one.getValue().verdict().isPresent())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static Suspicion at(Finding found, long sinceMillis, long nowMillis) {
+        boolean hasLasted = nowMillis - sinceMillis >= DrainPolicy.SUSPECT_MILLIS;
+        return new Suspicion(sinceMillis, hasLasted ? Optional.of(found) : Optional.empty());
     }
 }
