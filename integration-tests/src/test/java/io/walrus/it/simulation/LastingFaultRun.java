@@ -268,6 +268,7 @@ final class LastingFaultRun {
             node(node).process().resume();
         }
         checkWaitAfterFailover(node);
+        awaitEvenLeaders();
     }
 
     /** The node has its lease again at once, so few of its peers' rounds find it without one. */
@@ -280,13 +281,15 @@ final class LastingFaultRun {
                 () -> DiskFaults.ledBy(cluster, cluster.machine(node)).isEmpty(), STALL_MILLIS);
         node(node).process().resume();
         checkWaitAfterFailover(node);
+        if (!time.runUntil(() -> partitionLeaders().contains(node), RETURN_MILLIS_MAX)) {
+            time.fail("after the pause, the leaders remain " + partitionLeaders());
+        }
     }
 
     private void checkWaitAfterFailover(int node) {
         crashing = Set.of(node);
         watchRoles(crashing, cluster.metadataLeader(), time.millis() + AFTER_CRASH_MILLIS);
         time.runFor(AFTER_CRASH_MILLIS);
-        awaitEvenLeaders();
     }
 
     void setLoad(int bytesPerSecond) {
