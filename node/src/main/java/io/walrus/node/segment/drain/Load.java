@@ -7,6 +7,8 @@ package io.walrus.node.segment.drain;
  *
  * <p>A load that grows slowly reaches the node's capacity before there is any strain. Its queue
  * then builds for seconds before a request is late, whereas a fault makes requests late at once.
+ * The rate cannot grow any further, and even falls as the mix of the work changes, so it explains
+ * the delays unless it has {@linkplain #hasDropped dropped}.
  */
 final class Load {
 
@@ -59,7 +61,7 @@ final class Load {
         boolean hasGrown =
                 queueingSamples < QUEUEING_SAMPLES_MIN
                         ? rate > CLEARLY_MORE * calmRate
-                        : rate * CLEARLY_MORE > calmRate;
+                        : !hasDropped();
         boolean isHigh = hasGrown && rate >= rateMin && rate > CLEARLY_MORE * (double) peersRate;
         highSamples = isHigh ? highSamples + 1 : 0;
         if (highSamples >= HIGH_SAMPLES_MIN) {

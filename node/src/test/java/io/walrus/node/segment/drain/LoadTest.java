@@ -3,6 +3,8 @@ package io.walrus.node.segment.drain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class LoadTest {
 
@@ -29,11 +31,25 @@ final class LoadTest {
         assertThat(load.explainsDelays(nowMillis)).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"650000, true", "400000, false"})
+    void saturatedNodeIsExcusedUntilItsRateHasAlmostHalved(long rate, boolean isExcused) {
+        carry(900_000, 20, true);
+        carry(900_000, 8, false, false);
+        carry(rate, 30, false);
+
+        assertThat(load.explainsDelays(nowMillis)).isEqualTo(isExcused);
+    }
+
     private void carry(long bytesPerSecond, int samples, boolean isCalm) {
+        carry(bytesPerSecond, samples, isCalm, !isCalm);
+    }
+
+    private void carry(long bytesPerSecond, int samples, boolean isCalm, boolean isLate) {
         for (int i = 0; i < samples; i++) {
             bytes += bytesPerSecond / 2;
             nowMillis += 500;
-            load.update(bytes, PEERS_RATE, isCalm, !isCalm, nowMillis);
+            load.update(bytes, PEERS_RATE, isCalm, isLate, nowMillis);
         }
     }
 }
