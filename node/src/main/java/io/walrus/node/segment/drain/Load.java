@@ -8,7 +8,7 @@ package io.walrus.node.segment.drain;
  * <p>A load that grows slowly reaches the node's capacity before there is any strain. Its queue
  * then builds for seconds before a request is late, whereas a fault makes requests late at once.
  * The rate cannot grow any further, and even falls as the mix of the work changes, so it explains
- * the delays unless it has {@linkplain #hasDropped dropped}.
+ * the delays unless it has almost halved.
  */
 final class Load {
 
@@ -33,6 +33,7 @@ final class Load {
     private long sampledMillis;
     private double rate;
     private double calmRate;
+    private boolean isBelowPeers;
     private long busyUntilMillis;
 
     /**
@@ -63,6 +64,7 @@ final class Load {
                         ? rate > CLEARLY_MORE * calmRate
                         : !hasDropped();
         boolean isHigh = hasGrown && rate >= rateMin && rate > CLEARLY_MORE * (double) peersRate;
+        isBelowPeers = rate * CLEARLY_MORE < (double) peersRate;
         highSamples = isHigh ? highSamples + 1 : 0;
         if (highSamples >= HIGH_SAMPLES_MIN) {
             // An episode of delays outlasts its cause.
@@ -80,8 +82,13 @@ final class Load {
     }
 
     /** Whether it moves little more than half of what it did before its trouble began. */
-    boolean hasDropped() {
+    private boolean hasDropped() {
         return 2 * rate < CLEARLY_MORE * calmRate;
+    }
+
+    /** If it has only dropped to the rate of its peers, some extra work has probably ended. */
+    boolean isThrottled() {
+        return hasDropped() && isBelowPeers;
     }
 
     boolean explainsDelays(long nowMillis) {

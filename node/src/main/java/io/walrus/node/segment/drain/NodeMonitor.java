@@ -62,6 +62,8 @@ public final class NodeMonitor implements MaintainedPart {
     /** A round probes this many neighbours, as many links in trouble, and one more in turn. */
     private static final int NEIGHBOURS = 4;
 
+    private static final int ROUNDS_PER_TURN = 4;
+
     /** Shorter than it takes for a link to count as broken. */
     private static final long CUT_OFF_MILLIS = 3_000;
 
@@ -287,7 +289,7 @@ public final class NodeMonitor implements MaintainedPart {
                             diagnosis.hasDelaysBeyond(drainedMillis.keySet()),
                             diagnosis.isReplaceable(),
                             network.isNotable(),
-                            network.hasDropped() && hasLease && !hasOneBadLink);
+                            network.isThrottled() && hasLease && !hasOneBadLink);
         }
     }
 
@@ -439,12 +441,19 @@ public final class NodeMonitor implements MaintainedPart {
         }
     }
 
-    /** Each peer would spend the same room, so they take turns of two seconds, in pairs. */
+    /**
+     * Each peer would spend the same room, so they take turns in pairs. The last round of a turn is
+     * left out, because the next pair may already have heard that its own has begun.
+     */
     private boolean mayUseRoom(ClusterMetadata view, int node) {
         List<Integer> givers = view.nodes().keySet().stream().filter(id -> id != node).toList();
-        long turn = reportOf(node).map(Report::sequence).orElse(0L) / 4;
-        return Math.floorMod(givers.indexOf(self.nodeId()) - 2 * turn, Math.max(1, givers.size()))
-                < 2;
+        if (givers.size() <= 2) {
+            return true;
+        }
+        long round = reportOf(node).map(Report::sequence).orElse(0L);
+        long turn = round / ROUNDS_PER_TURN;
+        return round % ROUNDS_PER_TURN < ROUNDS_PER_TURN - 1
+                && Math.floorMod(givers.indexOf(self.nodeId()) - 2 * turn, givers.size()) < 2;
     }
 
     /** That is every link of up to six nodes, and a larger cluster costs each node no more. */

@@ -41,6 +41,15 @@ final class LoadTest {
         assertThat(load.explainsDelays(nowMillis)).isEqualTo(isExcused);
     }
 
+    @ParameterizedTest
+    @CsvSource({"100000, false", "50000, true"})
+    void nodeIsThrottledOnlyIfItFallsBehindItsPeers(long rate, boolean isThrottled) {
+        carry(300_000, 20, true);
+        carry(rate, 30, false);
+
+        assertThat(load.isThrottled()).isEqualTo(isThrottled);
+    }
+
     private void carry(long bytesPerSecond, int samples, boolean isCalm) {
         carry(bytesPerSecond, samples, isCalm, !isCalm);
     }
