@@ -26,14 +26,11 @@ final class WriteInProgressTest {
     private static final Path FILE = LogLayout.streamIn(DIR, 1).resolve(LogLayout.streamFile(1));
     private static final long PAYLOAD_BIT = 8L * (FileHeader.BYTES + FrameFormat.HEADER_BYTES);
 
-    /** The first recovery opens the file for its size, its header and its frames. */
-    private static final int OPENS_OF_RECOVERY = 3;
-
     private final SimulatedDisk disk = new SimulatedDisk(1);
     private final WalOptions options =
             WalOptions.in(DIR).fsync(FsyncPolicy.none()).fileBytes(1 << 20);
     private final Wal wal = SimulatedWal.open(options, disk, new ManualTasks(), 1);
-    private int opens;
+    private int recoveries;
 
     @BeforeEach
     void writeAnImperfectFrame() {
@@ -48,7 +45,7 @@ final class WriteInProgressTest {
 
     @Test
     void frameThatIsCompletedDuringTheScanIsNoDamage() {
-        completeTheFrameAtOpen(OPENS_OF_RECOVERY);
+        completeTheFrameAfterOneScan();
 
         assertThat(verify()).contains("changed this place", "nothing is damaged");
     }
@@ -56,15 +53,17 @@ final class WriteInProgressTest {
     @Test
     void frameBeforeALaterOneIsNoDamageEitherIfItIsCompletedDuringTheScan() {
         wal.append("t", "later".getBytes(UTF_8));
-        completeTheFrameAtOpen(OPENS_OF_RECOVERY + 3);
+        completeTheFrameAfterOneScan();
 
         assertThat(verify()).contains("changed this place", "nothing is damaged");
     }
 
-    private void completeTheFrameAtOpen(int earlierOpens) {
+    /** Each recovery begins with a list of the streams. */
+    private void completeTheFrameAfterOneScan() {
+        Path streams = DIR.resolve(LogLayout.STREAMS);
         disk.onCall(
                 (call, path) -> {
-                    if (call == DiskCall.OPEN && path.equals(FILE) && opens++ == earlierOpens) {
+                    if (call == DiskCall.LIST && path.equals(streams) && ++recoveries == 2) {
                         disk.flipBit(FILE, PAYLOAD_BIT);
                     }
                 });
