@@ -2,6 +2,7 @@ package io.walrus.node.segment.drain;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.SegmentState;
 import io.walrus.metadata.TopicMetadata;
@@ -59,6 +60,7 @@ final class Absences {
     /** Only the nodes that this one has seen alive, so that old metadata shows no crash. */
     private final Map<Integer, Peer> peers = new HashMap<>();
 
+    private ClusterMetadata followed = ClusterMetadata.EMPTY;
     private boolean wasLive;
 
     /** Returns whether a node has restarted. */
@@ -85,21 +87,29 @@ final class Absences {
     boolean followTakeovers(ViewChange change, long nowMillis) {
         boolean hasTakeover = false;
         for (String name : change.topics().orElse(Set.of())) {
-            Optional<SegmentMetadata> lost = change.view().topic(name).flatMap(Absences::lostIn);
+            Optional<SegmentMetadata> lost = lostSince(followed, change.view(), name);
             Peer peer = lost.map(segment -> peers.get(segment.leaderNode())).orElse(null);
             if (peer != null && !peer.isLeaving && peer.boot == lost.orElseThrow().leaderBoot()) {
                 peer.waitFrom(nowMillis);
                 hasTakeover = true;
             }
         }
+        followed = change.view();
         return hasTakeover;
     }
 
-    private static Optional<SegmentMetadata> lostIn(TopicMetadata topic) {
-        SegmentMetadata last = topic.lastSegment();
-        return topic.segmentBefore(last.number())
-                .filter(one -> one.state() == SegmentState.SEALING)
-                .filter(one -> one.leaderNode() != last.leaderNode());
+    /** Only the change counts, because a segment may wait for its seal for a long time. */
+    private static Optional<SegmentMetadata> lostSince(
+            ClusterMetadata before, ClusterMetadata view, String topic) {
+        return before.topic(topic)
+                .flatMap(TopicMetadata::openSegment)
+                .flatMap(open -> view.segment(new SegmentId(topic, open.number())))
+                .filter(one -> one.state() == SegmentState.SEALING && !one.isLeaderLost(view))
+                .filter(one -> leaderOf(view, topic) != one.leaderNode());
+    }
+
+    private static int leaderOf(ClusterMetadata view, String topic) {
+        return view.topic(topic).orElseThrow().lastSegment().leaderNode();
     }
 
     /** Call it in each round. Just after an election, even a healthy node may not be live yet. */
