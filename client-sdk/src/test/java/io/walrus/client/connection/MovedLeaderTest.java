@@ -7,6 +7,8 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.walrus.client.WalrusClient;
 import io.walrus.client.WalrusClientException;
 import io.walrus.client.WalrusClientOptions;
 import io.walrus.client.common.Leaders;
@@ -14,7 +16,9 @@ import io.walrus.client.common.NodeConnection;
 import io.walrus.client.common.RequestMeter;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.Reply;
+import io.walrus.protocol.Request;
 import io.walrus.scripted.ScriptedServer;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -26,10 +30,14 @@ final class MovedLeaderTest {
             """
             {"membership_config": {"membership": {"nodes": {"2": {"client_addr": "%s"}}}}}
             """;
+    private static final String STATE = "{\"current_segment\": 1, \"leader_node\": %d}";
+    private static final Buffer ENTRY = Buffer.buffer("tea");
 
     private final Vertx vertx = Vertx.vertx();
     private final Context eventLoop = vertx.getOrCreateContext();
+    private final WalrusClientOptions options = new WalrusClientOptions().setAddresses(startNode());
     private volatile String leaderAddress = startNode();
+    private volatile boolean answersLookups = true;
 
     @AfterEach
     void stop() {
@@ -38,7 +46,6 @@ final class MovedLeaderTest {
 
     @Test
     void requestForTheFormerAddressMayBeRetried() {
-        var options = new WalrusClientOptions().setAddresses(startNode());
         var credentials = HomeConnection.credentialsOf(options);
         Leaders leaders =
                 new Connections(eventLoop, options, credentials, RequestMeter.NONE)
@@ -48,23 +55,48 @@ final class MovedLeaderTest {
         leaderAddress = startNode();
         eventLoop.runOnContext(turn -> leaders.avoid(former));
         await(onEventLoop(() -> leaders.toLeaderOf("orders", 2)));
-        Future<Reply> reply = onEventLoop(() -> former.sendTry(new Command.State("orders")));
-        await(reply.otherwiseEmpty());
 
-        assertThat(reply.cause())
+        assertMayBeRetried(onEventLoop(() -> former.sendTry(new Command.State("orders"))));
+    }
+
+    @Test
+    void appendThatTimesOutBeforeTheLeaderIsFoundAgainMayBeRetried() {
+        WalrusClient client = WalrusClient.create(vertx, options.setRequestTimeoutMillis(2_000));
+        await(client.append("orders", ENTRY));
+        leaderAddress = startNode();
+        // This topic's leader is unknown, so the client asks for all addresses again.
+        await(client.append("invoices", ENTRY));
+        answersLookups = false;
+
+        assertMayBeRetried(client.append("orders", ENTRY));
+    }
+
+    private static void assertMayBeRetried(Future<?> request) {
+        await(request.otherwiseEmpty());
+        assertThat(request.cause())
                 .isInstanceOfSatisfying(
                         WalrusClientException.class,
                         failure -> assertThat(failure.mayRetry()).as("%s", failure).isTrue());
     }
 
     private String startNode() {
-        return ScriptedServer.answering(
-                        vertx,
-                        request ->
-                                request instanceof Command.Metrics
-                                        ? new Reply.Json(METRICS.replace("%s", leaderAddress))
-                                        : ScriptedServer.OLD_HELLO)
+        return ScriptedServer.start(
+                        vertx, (client, request) -> replyTo(request).ifPresent(client::reply))
                 .address();
+    }
+
+    private Optional<Reply> replyTo(Request request) {
+        return switch (request) {
+            case Command.Metrics _ ->
+                    Optional.of(new Reply.Json(METRICS.replace("%s", leaderAddress)));
+            case Command.State _ when !answersLookups -> Optional.empty();
+            case Command.State state ->
+                    Optional.of(
+                            new Reply.Json(
+                                    STATE.formatted(state.topic().equals("orders") ? 2 : 3)));
+            case Command.Hello _ -> Optional.of(ScriptedServer.OLD_HELLO);
+            default -> Optional.of(new Reply.Place(1, 0));
+        };
     }
 
     private <T> Future<T> onEventLoop(Supplier<Future<T>> call) {
