@@ -51,7 +51,7 @@ public record RecoveredFile(
      * Returns whether a file now has its own valid header, which a running log may just have
      * written.
      */
-    public static boolean hasHeader(DiskFile file, long streamId, int seq) throws IOException {
+    static boolean hasHeader(DiskFile file, long streamId, int seq) throws IOException {
         return isHeaderOf(headerIn(file), streamId, seq);
     }
 

@@ -411,6 +411,7 @@ final class StreamRecovery {
             settle(found.get(at), scan.scan(at), at + 1 == kept);
         }
         if (!scan.gaps().isEmpty()) {
+            disk.syncDirectory(dir.getParent());
             for (StreamFile shared : precedingFiles.get()) {
                 if (shared.isBehind()) {
                     makeDurable(shared);
@@ -543,7 +544,6 @@ final class StreamRecovery {
     }
 
     private void makeDurable(StreamFile file) throws IOException {
-        disk.syncDirectory(dir.getParent());
         disk.syncDirectory(file.path().getParent());
         unsynced.rewrite(file.path(), 0, file.usedBytes());
         try (DiskFile opened = disk.open(file.path())) {
