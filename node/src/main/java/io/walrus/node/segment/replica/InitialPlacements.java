@@ -10,12 +10,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Keeps rebalancing away from new partitions, since their creator may have chosen their nodes. The
  * metadata does not record that, so every new partition is protected for five to ten minutes. The
- * protection ends early if a node comes up or changes its traits, because any placement may then be
- * outdated. Thread-safe.
- *
- * <p>Rebalancing leaves a new partition where it is for five to ten minutes, because a Kafka client
- * may have chosen its nodes. That time ends early when the partition rolls over, a node joins or
- * returns, or a disk becomes nearly full.
+ * protection ends early if the partition rolls over. It also ends if a node joins, may lead again
+ * or changes its traits, because any placement may then be outdated. Thread-safe.
  */
 final class InitialPlacements {
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(5);

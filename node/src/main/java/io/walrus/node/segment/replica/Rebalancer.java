@@ -150,7 +150,7 @@ public final class Rebalancer implements MaintainedPart {
     @Override
     public void onChange(ViewChange change) {
         load.onChange(change);
-        initial.observe(change.view(), liveNodes.get(), scheduler.nanoTime());
+        observePlacements(change.view());
         if (change.view().featureLevel() != level) {
             level = change.view().featureLevel();
             traits.update();
@@ -161,8 +161,13 @@ public final class Rebalancer implements MaintainedPart {
     @Override
     public void monitor() {
         traits.update();
-        initial.observe(metadata.view(), liveNodes.get(), scheduler.nanoTime());
+        observePlacements(metadata.view());
         checks.request();
+    }
+
+    /** A failover may be too brief to show in the leases, but the wait that follows it is not. */
+    private void observePlacements(ClusterMetadata view) {
+        initial.observe(view, store.sickNodes().withRoom(liveNodes.get()), scheduler.nanoTime());
     }
 
     /** Starts no further work, and abandons the running copies. */
