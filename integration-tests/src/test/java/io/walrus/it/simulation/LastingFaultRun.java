@@ -154,6 +154,22 @@ final class LastingFaultRun {
                                                 cluster.machine(node),
                                                 load.bytesPerSecond()))
                         .toList();
+        holdUntilCured(sick, cures);
+    }
+
+    /** Limits a node's processor, until its timers run too seldom to drain it in time. */
+    void holdStarvedNode(Role role) {
+        awaitStarted();
+        int node = nodeWith(role, Set.of());
+        describe("node %d is starved".formatted(node));
+        Runnable cure = Sickness.CPU_LIMIT.begin(cluster, cluster.machine(node), 0);
+        NodeProcess process = node(node).process();
+        process.delayTimers(300);
+        time.afterMillis(5_000, () -> process.delayTimers(12_000));
+        holdUntilCured(Set.of(node), List.of(cure, () -> process.delayTimers(0)));
+    }
+
+    private void holdUntilCured(Set<Integer> sick, List<Runnable> cures) {
         time.runFor(RECOVERY_MILLIS);
         checkService(sick, NODE_CODES, NO_RELAPSE_MILLIS);
         time.note("the fault ends");
@@ -162,23 +178,6 @@ final class LastingFaultRun {
         if (time.failures().isEmpty()) {
             NodeHealthCheck.awaitHealthy(cluster);
         }
-    }
-
-    /** Limits a follower's processor, until its timers run too seldom to drain it in time. */
-    void holdStarvedFollower() {
-        awaitStarted();
-        int node = nodeWith(Role.FOLLOWER, Set.of());
-        describe("node %d is starved".formatted(node));
-        Runnable cure = Sickness.CPU_LIMIT.begin(cluster, cluster.machine(node), 0);
-        NodeProcess process = node(node).process();
-        process.delayTimers(300);
-        time.afterMillis(5_000, () -> process.delayTimers(12_000));
-        time.runFor(RECOVERY_MILLIS);
-        checkService(Set.of(node), NODE_CODES, NO_RELAPSE_MILLIS);
-        time.note("the fault ends");
-        cure.run();
-        process.delayTimers(0);
-        checkGradualReturn(Set.of(node));
     }
 
     /** Ends after the probes, because this load would soon fill the simulated disks. */
@@ -281,9 +280,7 @@ final class LastingFaultRun {
                 () -> DiskFaults.ledBy(cluster, cluster.machine(node)).isEmpty(), STALL_MILLIS);
         node(node).process().resume();
         checkWaitAfterFailover(node);
-        if (!time.runUntil(() -> partitionLeaders().contains(node), RETURN_MILLIS_MAX)) {
-            time.fail("after the pause, the leaders remain " + partitionLeaders());
-        }
+        awaitEvenLeaders();
     }
 
     private void checkWaitAfterFailover(int node) {

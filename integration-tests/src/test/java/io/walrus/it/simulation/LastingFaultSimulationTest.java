@@ -68,7 +68,14 @@ final class LastingFaultSimulationTest {
     @ValueSource(ints = {3, 5})
     @Tag("slow")
     void metadataLeaderTakesOverFromAFollowerThatIsTooSlowToDrain(int nodes) {
-        assertPasses(nodes, 3, LastingFaultRun::holdStarvedFollower);
+        assertPasses(nodes, 3, run -> run.holdStarvedNode(FOLLOWER));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    @Tag("slow")
+    void starvedMetadataLeaderHandsOverWithoutItsTimers(int nodes) {
+        assertPasses(nodes, 3, run -> run.holdStarvedNode(METADATA_LEADER));
     }
 
     @Test
@@ -160,6 +167,16 @@ final class LastingFaultSimulationTest {
     @Tag("scale")
     void oneOfFiveNodesIsSick(Sickness sickness) {
         assertPasses(5, 3, run -> run.holdSickness(sickness, FOLLOWER));
+    }
+
+    /** In this seed, the givers hear of the next turn at different times. */
+    @Test
+    @Tag("scale")
+    void peersOfANodeOnProbationTakeTurnsToGiveItPartitions() {
+        Consumer<LastingFaultRun> scenario =
+                run -> run.holdSickness(Sickness.NARROW_LINK, FOLLOWER);
+        assertThat(ProductionLog.diverted(() -> LastingFaultRun.failuresOf(1, 5, 3, scenario)))
+                .isEmpty();
     }
 
     /** A crashing node remains a follower, and two replicas cannot do without one. */

@@ -109,11 +109,11 @@ final class Diagnosis {
             found = findingOf(Sickness.LINK_BROKEN, proven);
         } else if (!own.isEmpty() && is(before, Sickness.LINK_BROKEN)) {
             found = before;
-        } else if (isDiskSlow(is(before, Sickness.DISK_SLOW)) && !isPausing(self)) {
+        } else if (isDiskSlow(is(before, Sickness.DISK_SLOW)) && !self.isPausing()) {
             String detail = "a sync takes %s ms".formatted(syncMillisOf(self));
             found = Optional.of(new Finding(Sickness.DISK_SLOW, detail, false));
         } else if (!proven.isEmpty()) {
-            boolean isNetwork = !isPausing(self) && proven.stream().anyMatch(Delay::isProbe);
+            boolean isNetwork = !self.isPausing() && proven.stream().anyMatch(Delay::isProbe);
             found = findingOf(isNetwork ? Sickness.LINK_SLOW : Sickness.PROCESS_SLOW, proven);
         } else if (!own.isEmpty() && !self.has(Flag.CANNOT_WRITE)) {
             found = before;
@@ -123,7 +123,7 @@ final class Diagnosis {
 
     /** A process that hardly runs answers no probe in time, although its links are intact. */
     private Finding withCause(Finding found) {
-        return found.sickness() == Sickness.LINK_BROKEN && isPausing(self)
+        return found.sickness() == Sickness.LINK_BROKEN && self.isPausing()
                 ? new Finding(Sickness.PROCESS_SLOW, found.detail(), false)
                 : found;
     }
@@ -186,7 +186,7 @@ final class Diagnosis {
             return true;
         }
         // If a leader is the cause of late appends, its pauses or its probes show that.
-        return (isPausing(self)
+        return (self.isPausing()
                         || (link.to() == self.node()
                                 && !keepsUpWith(link.from())
                                 && !mayLackMetadata()))
@@ -220,7 +220,7 @@ final class Diagnosis {
 
     /** Such pauses have already lasted, so the delays that they cause need not. */
     private boolean pausesAlone() {
-        return isPausing(self)
+        return self.isPausing()
                 && reports.values().stream()
                         .allMatch(
                                 one ->
@@ -281,7 +281,7 @@ final class Diagnosis {
                     leavesMajority(
                             link -> link.grade().isAtLeast(tooBad),
                             peer ->
-                                    isPausing(peer)
+                                    peer.isPausing()
                                             || peer.has(Flag.SLOW_SYNCS)
                                             || (!wasSick && isAtItsLimit(peer)));
         };
@@ -321,10 +321,6 @@ final class Diagnosis {
 
     private Report reportOf(int node) {
         return Objects.requireNonNull(reports.get(node));
-    }
-
-    private static boolean isPausing(Report report) {
-        return report.gradeOf(Kind.PAUSES) == Grade.SLOW;
     }
 
     /** If the work moves from node to node, each one's links recover for a moment. */

@@ -34,6 +34,9 @@ public final class Drain implements MaintainedPart {
     /** A rollover that began before the disk hung never ends, so the transfer is begun again. */
     private static final int TICKS_PER_TRANSFER = 6;
 
+    /** The handover is repeated, because a drained node can win an election. */
+    private static final long METADATA_HANDOVER_MILLIS = 3_000;
+
     private final int self;
     private final MetadataService metadata;
     private final SegmentStore store;
@@ -50,9 +53,7 @@ public final class Drain implements MaintainedPart {
     private boolean isTransferring;
     private Optional<WriteFault> logged = Optional.empty();
     private int ticks;
-
-    /** Used only on the scheduler's thread. */
-    private int slowTicks;
+    private long metadataHandoverDueMillis = Long.MIN_VALUE;
 
     public Drain(
             int self,
@@ -67,7 +68,7 @@ public final class Drain implements MaintainedPart {
 
         this.monitor = monitor;
         store.disk().onChange(ticker::request);
-        monitor.whileSick(this::tickUnlessDrained);
+        monitor.whileSick(this::actWithoutTimer);
     }
 
     /** Sets how this node gives up the metadata leadership, if it has it. That must not block. */
@@ -101,21 +102,33 @@ public final class Drain implements MaintainedPart {
     }
 
     /** A node that lacks CPU time would need seconds for each further timer. */
-    private void tickUnlessDrained() {
+    private void actWithoutTimer() {
         if (store.sickNodes().own().isEmpty()) {
             ticker.tick();
+        } else {
+            handOverMetadata();
         }
     }
 
     private boolean tick() {
         boolean isPending = decide();
-        if (store.sickNodes().own().isEmpty()) {
-            slowTicks = 0;
-        } else if (slowTicks++ % TICKS_PER_TRANSFER == 0) {
-            // It is repeated, because a drained node can win an election.
+        handOverMetadata();
+        return isPending;
+    }
+
+    private void handOverMetadata() {
+        if (claimMetadataHandover(monitor.nowMillis())) {
             metadataHandover.run();
         }
-        return isPending;
+    }
+
+    private synchronized boolean claimMetadataHandover(long nowMillis) {
+        boolean isDue =
+                store.sickNodes().own().isPresent() && nowMillis >= metadataHandoverDueMillis;
+        if (isDue) {
+            metadataHandoverDueMillis = nowMillis + METADATA_HANDOVER_MILLIS;
+        }
+        return isDue;
     }
 
     private synchronized boolean decide() {

@@ -106,6 +106,7 @@ public final class NodeMonitor implements MaintainedPart {
     private long heardMillis;
     private long reconnectedMillis;
     private long tickDueMillis;
+    private long updatedMillis;
     private long excusedUntilMillis;
     private volatile int syncMillis;
     private volatile Map<Integer, Report> current = Map.of();
@@ -184,6 +185,9 @@ public final class NodeMonitor implements MaintainedPart {
         gossip.answerWith(
                 request -> {
                     receive(request);
+                    if (request.length > 0 && noteOverdueRound()) {
+                        diagnose();
+                    }
                     return request.length == 0 ? PING : message;
                 });
     }
@@ -214,6 +218,11 @@ public final class NodeMonitor implements MaintainedPart {
         if (noteTick()) {
             alerts.request();
         }
+        diagnose();
+        return !probed.isEmpty();
+    }
+
+    private void diagnose() {
         update(metadata.view(), liveNodes.get(), store.writeFault());
         probed.forEach(this::probe);
         boolean hasSlowDisk = store.sickNodes().own().equals(Optional.of(Sickness.DISK_SLOW));
@@ -223,7 +232,20 @@ public final class NodeMonitor implements MaintainedPart {
         if (symptoms.finding().isPresent()) {
             whileSick.run();
         }
-        return !probed.isEmpty();
+    }
+
+    /**
+     * Returns whether a peer's message should stand in for the timer. The timers of a starved node
+     * run seconds late, while its Raft port may answer promptly enough to keep it metadata leader.
+     */
+    private synchronized boolean noteOverdueRound() {
+        boolean isOverdue =
+                nowMillis() - updatedMillis >= 2 * Maintenance.SLOW_TICK_MILLIS
+                        && reportOf(self.nodeId()).filter(Report::isPausing).isPresent();
+        if (isOverdue) {
+            notePause(tickDueMillis);
+        }
+        return isOverdue;
     }
 
     private boolean probeWhileAlert() {
@@ -256,6 +278,7 @@ public final class NodeMonitor implements MaintainedPart {
     private synchronized void update(
             ClusterMetadata view, Set<Integer> live, Optional<WriteFault> fault) {
         long now = nowMillis();
+        updatedMillis = now;
         Set<Integer> members = view.nodes().keySet();
         followMembers(view);
         // A leader hears from a majority, even if packet loss holds up all probes for seconds.
@@ -271,7 +294,7 @@ public final class NodeMonitor implements MaintainedPart {
                 report -> new Diagnosis(report, current, members, live, view.draining());
         Diagnosis diagnosis = diagnosisOf.apply(own);
         copyVerdicts(diagnosis, now);
-        gossip.takeOverFrom(starved.update(peersToJudge(), diagnosisOf, now));
+        gossip.takeOverFrom(starved.update(peersReports(), diagnosisOf, now));
         absences.follow(view, now);
         absences.followLeases(view, self.nodeId(), live, now);
         limitLeaders(view, now);
@@ -293,10 +316,8 @@ public final class NodeMonitor implements MaintainedPart {
         }
     }
 
-    private List<Report> peersToJudge() {
-        return gossip.isMetadataLeader()
-                ? current.values().stream().filter(one -> one.node() != self.nodeId()).toList()
-                : List.of();
+    private List<Report> peersReports() {
+        return current.values().stream().filter(one -> one.node() != self.nodeId()).toList();
     }
 
     /** A member with a new address starts afresh, because it may be farther away. */

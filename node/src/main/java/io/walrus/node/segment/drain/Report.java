@@ -117,6 +117,10 @@ record Report(
                 .orElse(Grade.GOOD);
     }
 
+    boolean isPausing() {
+        return gradeOf(Kind.PAUSES) == Grade.SLOW;
+    }
+
     Optional<Finding> finding() {
         return Sickness.labelled(sickness)
                 .map(known -> new Finding(known, detail, has(Flag.LEAVING)));

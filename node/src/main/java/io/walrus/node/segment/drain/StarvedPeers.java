@@ -1,7 +1,5 @@
 package io.walrus.node.segment.drain;
 
-import io.walrus.node.segment.drain.Delays.Grade;
-import io.walrus.node.segment.drain.Report.Kind;
 import io.walrus.node.task.SickNodes.Finding;
 import io.walrus.node.task.Sickness;
 import java.util.Collection;
@@ -14,7 +12,8 @@ import java.util.stream.Collectors;
 
 /**
  * Diagnoses the peers whose processes hardly run. Such a node needs seconds for each step of its
- * own drain, so the metadata leader does not wait for it. Not thread-safe.
+ * own drain, so the metadata leader does not wait for it. Every node keeps track, so that a new
+ * metadata leader can act at once on its starved predecessor. Not thread-safe.
  */
 final class StarvedPeers {
 
@@ -28,7 +27,7 @@ final class StarvedPeers {
             Collection<Report> peers, Function<Report, Diagnosis> diagnosisOf, long nowMillis) {
         var next = new HashMap<Integer, Suspicion>();
         for (Report peer : peers) {
-            if (peer.gradeOf(Kind.PAUSES) == Grade.SLOW) {
+            if (peer.isPausing()) {
                 Optional<Suspicion> before = Optional.ofNullable(suspicions.get(peer.node()));
                 long since = before.map(Suspicion::sinceMillis).orElse(nowMillis);
                 diagnosisOf

@@ -35,7 +35,8 @@ class LostDirectoryTest {
     /** A topic whose first segment, with three entries, is led by that node. */
     private static void topicLedBy(RawClient client, String topic, int node) throws IOException {
         client.ask("REGISTER " + topic);
-        while (state(client, topic).get("leader_node").asInt() != node) {
+        for (int rolls = 0; state(client, topic).get("leader_node").asInt() != node; rolls++) {
+            assertThat(rolls).as("rollovers until node %d leads", node).isLessThan(1_000);
             client.ask("PUT " + topic + " filler");
             client.ask("ROLL " + topic);
         }
