@@ -157,16 +157,16 @@ final class LastingFaultRun {
         holdUntilCured(sick, cures);
     }
 
-    /** Limits a node's processor, until its timers run too seldom to drain it in time. */
+    /** Limits a node's processor, until it is too slow to drain itself in time. */
     void holdStarvedNode(Role role) {
         awaitStarted();
         int node = nodeWith(role, Set.of());
         describe("node %d is starved".formatted(node));
         Runnable cure = Sickness.CPU_LIMIT.begin(cluster, cluster.machine(node), 0);
         NodeProcess process = node(node).process();
-        process.delayTimers(300);
-        time.afterMillis(5_000, () -> process.delayTimers(12_000));
-        holdUntilCured(Set.of(node), List.of(cure, () -> process.delayTimers(0)));
+        process.starve(300);
+        time.afterMillis(5_000, () -> process.starve(12_000));
+        holdUntilCured(Set.of(node), List.of(cure, () -> process.starve(0)));
     }
 
     private void holdUntilCured(Set<Integer> sick, List<Runnable> cures) {

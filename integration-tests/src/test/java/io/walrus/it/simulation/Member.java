@@ -197,8 +197,7 @@ final class Member implements MetadataService {
                 new Proposal(new ProposalId(process.id, holder.storeId(), proposals++), command);
         var result = new CompletableFuture<Outcome>();
         var wasSent = new AtomicBoolean();
-        askLeader(
-                result,
+        Consumer<Member> send =
                 leader -> {
                     wasSent.set(true);
                     network.send(
@@ -213,8 +212,8 @@ final class Member implements MetadataService {
                                                             leader.process,
                                                             process,
                                                             () -> answered(outcome, result))));
-                },
-                false);
+                };
+        process.runOrDelay(() -> askLeader(result, send, false));
         process.schedule(
                 PROPOSAL_MILLIS,
                 () ->

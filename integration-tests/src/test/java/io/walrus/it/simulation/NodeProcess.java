@@ -51,9 +51,18 @@ final class NodeProcess implements Scheduler {
         time.afterMillis(delayMillis + lateMillis, () -> runInTurn(this, work));
     }
 
-    /** Makes new timers late, as if their thread were starved. Heartbeats have their own thread. */
-    void delayTimers(long millis) {
+    /** Makes new timers and proposals late. Heartbeats and gossip have their own thread. */
+    void starve(long millis) {
         lateMillis = millis;
+    }
+
+    /** Runs work at once, unless the process is starved. */
+    void runOrDelay(Runnable work) {
+        if (lateMillis == 0) {
+            work.run();
+        } else {
+            schedule(0, work);
+        }
     }
 
     void afterNanos(long nanos, Runnable work) {
