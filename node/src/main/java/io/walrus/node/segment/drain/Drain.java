@@ -151,7 +151,8 @@ public final class Drain implements MaintainedPart {
         State state = policy.update(facts, now);
         boolean drains = state == State.DRAINED;
         publishVerdict();
-        store.sickNodes().limit(self, policy.room(led.size()));
+        monitor.reportLeadersMax(policy.limit());
+        store.sickNodes().limit(self, policy.limit().map(max -> Math.max(0, max - led.size())));
         if (drains != isForFault) {
             change(drains);
         }

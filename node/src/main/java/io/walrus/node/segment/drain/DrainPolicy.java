@@ -242,13 +242,16 @@ final class DrainPolicy {
         return leadersMax;
     }
 
-    /** A drained node announces its first step early, so that its peers know it at the return. */
-    Optional<Integer> room(int led) {
+    /**
+     * Returns how many partitions the node may lead, if that is limited. A drained node announces
+     * its first step early, so that its peers know it at the return.
+     */
+    Optional<Integer> limit() {
         return switch (state) {
             case HEALTHY -> Optional.empty();
             case SUSPECT -> Optional.of(0);
             case DRAINED -> finding.map(sick -> 1);
-            case PROBATION -> Optional.of(Math.max(0, leadersMax - led));
+            case PROBATION -> Optional.of(leadersMax);
         };
     }
 

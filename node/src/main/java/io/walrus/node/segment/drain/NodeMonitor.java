@@ -113,6 +113,7 @@ public final class NodeMonitor implements MaintainedPart {
     private volatile List<Link> probed = List.of();
     private volatile byte[] message = PING;
     private volatile DrainPolicy.Symptoms symptoms = DrainPolicy.Symptoms.NONE;
+    private volatile Optional<Integer> leadersMax = Optional.empty();
     private volatile Runnable whileSick = () -> {};
 
     /**
@@ -173,6 +174,11 @@ public final class NodeMonitor implements MaintainedPart {
 
     DrainPolicy.Symptoms symptoms() {
         return symptoms;
+    }
+
+    /** Sets how many partitions this node tells its peers that it may lead. */
+    void reportLeadersMax(Optional<Integer> limit) {
+        leadersMax = limit;
     }
 
     /** Sets what runs after each round that finds this node sick. It must not block. */
@@ -411,7 +417,7 @@ public final class NodeMonitor implements MaintainedPart {
                 verdict.map(found -> found.sickness().label()).orElse(""),
                 verdict.map(Finding::detail).orElse(""),
                 Optional.of(work),
-                store.sickNodes().roomOf(self.nodeId()));
+                leadersMax);
     }
 
     private boolean applies(Flag flag, Work work, boolean isBusy, boolean hasSlowSyncs, long now) {
@@ -455,16 +461,33 @@ public final class NodeMonitor implements MaintainedPart {
         store.sickNodes().recordCrashing(absences.crashing(now));
         for (int node : view.nodes().keySet()) {
             if (node != self.nodeId()) {
-                Optional<Integer> own = reportOf(node).flatMap(Report::room);
-                Optional<Integer> room = absences.roomOf(node, now).or(() -> own);
-                store.sickNodes().limit(node, room.map(all -> mayUseRoom(view, node) ? all : 0));
+                Optional<Integer> room = absences.roomOf(node, now).or(() -> roomOf(view, node));
+                store.sickNodes()
+                        .limit(
+                                node,
+                                room.map(all -> mayUseRoom(view, node) ? Math.ceilDiv(all, 2) : 0));
             }
         }
     }
 
+    /** Counts in the metadata, because a report would show a handover only a second later. */
+    private Optional<Integer> roomOf(ClusterMetadata view, int node) {
+        return reportOf(node)
+                .flatMap(Report::leadersMax)
+                .map(max -> view.isDraining(node) ? max : Math.max(0, max - ledBy(view, node)));
+    }
+
+    private static int ledBy(ClusterMetadata view, int node) {
+        return (int)
+                view.topics().values().stream()
+                        .filter(topic -> topic.lastSegment().leaderNode() == node)
+                        .count();
+    }
+
     /**
-     * Each peer would spend the same room, so they take turns in pairs. The last round of a turn is
-     * left out, because the next pair may already have heard that its own has begun.
+     * Each peer would spend the same room, so they take turns in pairs, and each spends half. The
+     * last round of a turn is left out, because the next pair may already have heard that its own
+     * has begun.
      */
     private boolean mayUseRoom(ClusterMetadata view, int node) {
         List<Integer> givers = view.nodes().keySet().stream().filter(id -> id != node).toList();

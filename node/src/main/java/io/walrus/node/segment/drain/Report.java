@@ -19,7 +19,7 @@ import java.util.Optional;
  * @param sickness the label of its verdict on itself, or empty
  * @param detail the evidence for that verdict, for operators
  * @param work empty if the report comes from 0.6.0, or such a node has relayed it
- * @param room how many more partitions it accepts as a leader, if that is limited
+ * @param leadersMax how many partitions it accepts as a leader, if that is limited
  */
 record Report(
         int node,
@@ -30,7 +30,7 @@ record Report(
         @OmitEmpty String sickness,
         @OmitEmpty String detail,
         Optional<Work> work,
-        Optional<Integer> room) {
+        Optional<Integer> leadersMax) {
 
     /** What a node times. */
     enum Kind {

@@ -88,7 +88,7 @@ final class Reports {
     static Message messageOf(Report own, Map<Integer, Report> current, Set<Integer> live) {
         var nodes = new LinkedHashSet<Integer>();
         current.values().stream()
-                .filter(one -> one.isUnfit() || one.room().isPresent())
+                .filter(one -> one.isUnfit() || one.leadersMax().isPresent())
                 .forEach(one -> nodes.add(one.node()));
         for (Report report : current.values()) {
             for (Report.Fault fault : report.faults()) {

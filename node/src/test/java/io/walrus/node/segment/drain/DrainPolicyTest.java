@@ -116,7 +116,7 @@ final class DrainPolicyTest {
         secondsUntil(false, WELL);
         List<Integer> room = new ArrayList<>();
         while (policy.state() == State.PROBATION) {
-            room.add(policy.room(0).orElseThrow());
+            room.add(policy.limit().orElseThrow());
             nowMillis += 10_000;
             policy.update(WELL, nowMillis);
         }
