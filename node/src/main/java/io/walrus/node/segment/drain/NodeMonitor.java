@@ -241,8 +241,8 @@ public final class NodeMonitor implements MaintainedPart {
     }
 
     /**
-     * Returns whether a peer's message should stand in for the timer. The timers of a starved node
-     * run seconds late, while its Raft port may answer promptly enough to keep it metadata leader.
+     * Returns whether a peer's message should start the round. The timers of a starved node run
+     * seconds late, while its Raft port may answer promptly enough to keep it metadata leader.
      */
     private synchronized boolean noteOverdueRound() {
         boolean isOverdue =
