@@ -108,6 +108,7 @@ public final class NodeMonitor implements MaintainedPart {
     private long tickDueMillis;
     private long updatedMillis;
     private long excusedUntilMillis;
+    private volatile boolean isStopped;
     private volatile int syncMillis;
     private volatile Map<Integer, Report> current = Map.of();
     private volatile List<Link> probed = List.of();
@@ -217,6 +218,7 @@ public final class NodeMonitor implements MaintainedPart {
 
     @Override
     public void stop() {
+        isStopped = true;
         alerts.stop();
     }
 
@@ -246,7 +248,8 @@ public final class NodeMonitor implements MaintainedPart {
      */
     private synchronized boolean noteOverdueRound() {
         boolean isOverdue =
-                nowMillis() - updatedMillis >= 2 * Maintenance.SLOW_TICK_MILLIS
+                !isStopped
+                        && nowMillis() - updatedMillis >= 2 * Maintenance.SLOW_TICK_MILLIS
                         && reportOf(self.nodeId()).filter(Report::isPausing).isPresent();
         if (isOverdue) {
             notePause(tickDueMillis);
