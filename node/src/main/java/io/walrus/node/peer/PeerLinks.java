@@ -56,6 +56,7 @@ public final class PeerLinks {
 
     private final PeerTransport pool;
     private final Scheduler scheduler;
+    private final UnansweredRequests unanswered;
     private final int requestTimeoutMillis;
     private final int recordBytesMax;
     private final Map<Peer, CircuitBreaker> breakers = new ConcurrentHashMap<>();
@@ -84,6 +85,7 @@ public final class PeerLinks {
         this.pool = transport;
         this.requestTimeoutMillis = requestTimeoutMillis;
         this.scheduler = scheduler;
+        this.unanswered = new UnansweredRequests(scheduler);
     }
 
     /** Sets the source of the nodes that have a lease and are not drained. */
@@ -125,9 +127,24 @@ public final class PeerLinks {
     /** Likewise, where the verb does not determine the lane. */
     public CompletionStage<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
         forwardedQuestions.increment();
-        return orError(
+        Future<Reply> reply =
                 send(pool.forRequests(node, command.topic(), lane), command)
-                        .onSuccess(this::countReply));
+                        .onSuccess(this::countReply)
+                        .otherwise(PeerLinks::failed);
+        var result = new CompletableFuture<Reply>();
+        unanswered.await(node.id(), reply, () -> replaced(node), result::complete);
+        return result;
+    }
+
+    /** Stops waiting for a node whose segments others have taken over, without blocking. */
+    public void giveUpOn(int node) {
+        unanswered.giveUpOn(node);
+    }
+
+    private static Reply replaced(NodeMetadata node) {
+        return new Reply.Err(
+                ErrorCode.UNKNOWN,
+                "the leader did not answer: other nodes have taken over from node " + node.id());
     }
 
     /**
@@ -328,8 +345,9 @@ public final class PeerLinks {
         countAppend(payloads.size(), payloads.stream().mapToLong(ByteBuffer::remaining).sum());
         var entries = new ArrayList<Buffer>(payloads.size());
         payloads.forEach(payload -> entries.add(buffer(payload)));
-        pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording))
-                .onSuccess(whenDone::accept);
+        Future<ForwardedAppend> sent =
+                pool.inOrder(node, topic, lane, client -> send(client, entries, isAtomic, wording));
+        awaitAppend(node, entries.size(), sent, whenDone);
     }
 
     /** Like {@link #forward}, for an encoded batch with this many entries and bytes of payloads. */
@@ -341,8 +359,18 @@ public final class PeerLinks {
             long bytes,
             Consumer<ForwardedAppend> whenDone) {
         countAppend(count, bytes);
-        pool.inOrder(node, append.topic(), lane, client -> sendAtomic(client, append, count))
-                .onSuccess(whenDone::accept);
+        Future<ForwardedAppend> sent =
+                pool.inOrder(
+                        node, append.topic(), lane, client -> sendAtomic(client, append, count));
+        awaitAppend(node, count, sent, whenDone);
+    }
+
+    private void awaitAppend(
+            NodeMetadata node,
+            int count,
+            Future<ForwardedAppend> sent,
+            Consumer<ForwardedAppend> whenDone) {
+        unanswered.await(node.id(), sent, () -> ofBatch(count, replaced(node)), whenDone);
     }
 
     private Future<ForwardedAppend> sendAtomic(

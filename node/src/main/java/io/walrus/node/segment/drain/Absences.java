@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Keeps leaders away from a peer that has just crashed or lost its lease. It may do so again, and
@@ -81,21 +82,21 @@ final class Absences {
     }
 
     /**
-     * Returns whether a running node has just lost a segment. Its lease may be back before the next
-     * round, which would then miss the failover.
+     * Returns the nodes that have just lost a segment to the others. A lease may be back before the
+     * next round, which would then miss the failover.
      */
-    boolean followTakeovers(ViewChange change, long nowMillis) {
-        boolean hasTakeover = false;
+    Set<Integer> followTakeovers(ViewChange change, long nowMillis) {
+        var replaced = new TreeSet<Integer>();
         for (String name : change.topics().orElse(Set.of())) {
             Optional<SegmentMetadata> lost = lostSince(followed, change.view(), name);
+            lost.ifPresent(segment -> replaced.add(segment.leaderNode()));
             Peer peer = lost.map(segment -> peers.get(segment.leaderNode())).orElse(null);
             if (peer != null && !peer.isLeaving && peer.boot == lost.orElseThrow().leaderBoot()) {
                 peer.waitFrom(nowMillis);
-                hasTakeover = true;
             }
         }
         followed = change.view();
-        return hasTakeover;
+        return replaced;
     }
 
     /** Only the change counts, because a segment may wait for its seal for a long time. */

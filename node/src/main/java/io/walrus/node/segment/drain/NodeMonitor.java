@@ -208,7 +208,9 @@ public final class NodeMonitor implements MaintainedPart {
     @Override
     public synchronized void onChange(ViewChange change) {
         boolean hasRestart = absences.follow(change.view(), nowMillis());
-        if (absences.followTakeovers(change, nowMillis()) || hasRestart) {
+        Set<Integer> replaced = absences.followTakeovers(change, nowMillis());
+        replaced.forEach(peers::giveUpOn);
+        if (hasRestart || !replaced.isEmpty()) {
             limitLeaders(change.view(), nowMillis());
         }
         if (change.view().nodes().size() > 1) {
