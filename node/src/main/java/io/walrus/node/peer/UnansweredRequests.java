@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The forwarded requests that each node has not answered yet. Later requests wait behind them, so
- * they must not use up their whole timeout once that node has been replaced. Thread-safe.
+ * The forwarded requests that each node has not answered yet. Later requests wait for them, so they
+ * must not use up their whole timeout once that node has been replaced. Thread-safe.
  */
 final class UnansweredRequests {
 
@@ -21,7 +21,7 @@ final class UnansweredRequests {
 
     private final Scheduler scheduler;
 
-    /** Each set is guarded by itself. Its actions end the requests, in the order of their calls. */
+    /** Each set is its own lock. Its actions end the requests, in the order of their calls. */
     private final Map<Integer, Set<Runnable>> byNode = new ConcurrentHashMap<>();
 
     UnansweredRequests(Scheduler scheduler) {
