@@ -12,6 +12,7 @@ import io.walrus.node.ThreeNodes;
 import io.walrus.node.WalrusNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,14 +36,23 @@ class LostDirectoryTest {
     /** A topic whose first segment, with three entries, is led by that node. */
     private static void topicLedBy(RawClient client, String topic, int node) throws IOException {
         client.ask("REGISTER " + topic);
-        for (int rolls = 0; state(client, topic).get("leader_node").asInt() != node; rolls++) {
-            assertThat(rolls).as("rollovers until node %d leads", node).isLessThan(1_000);
-            client.ask("PUT " + topic + " filler");
-            client.ask("ROLL " + topic);
-        }
+        // A node that has just restarted gets no partitions for half a minute.
+        await().atMost(Duration.ofMinutes(2))
+                .pollInSameThread()
+                .until(() -> isLedOrRolled(client, topic, node));
         for (int i = 0; i < 3; i++) {
             assertThat(client.ask("PUT " + topic + " " + i)).isEqualTo("OK");
         }
+    }
+
+    private static boolean isLedOrRolled(RawClient client, String topic, int node)
+            throws IOException {
+        boolean isLed = state(client, topic).get("leader_node").asInt() == node;
+        if (!isLed) {
+            client.ask("PUT " + topic + " filler");
+            client.ask("ROLL " + topic);
+        }
+        return isLed;
     }
 
     @Test
