@@ -132,7 +132,7 @@ public final class PeerLinks {
                         .onSuccess(this::countReply)
                         .otherwise(PeerLinks::failed);
         var result = new CompletableFuture<Reply>();
-        unanswered.await(node.id(), reply, () -> replaced(node), result::complete);
+        reply.onSuccess(unanswered.add(node.id(), () -> replaced(node), result::complete)::accept);
         return result;
     }
 
@@ -370,7 +370,8 @@ public final class PeerLinks {
             int count,
             Future<ForwardedAppend> sent,
             Consumer<ForwardedAppend> whenDone) {
-        unanswered.await(node.id(), sent, () -> ofBatch(count, replaced(node)), whenDone);
+        Supplier<ForwardedAppend> unknown = () -> ofBatch(count, replaced(node));
+        sent.onSuccess(unanswered.add(node.id(), unknown, whenDone)::accept);
     }
 
     private Future<ForwardedAppend> sendAtomic(

@@ -1,6 +1,5 @@
 package io.walrus.node.peer;
 
-import io.vertx.core.Future;
 import io.walrus.node.task.Scheduler;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,22 +28,20 @@ final class UnansweredRequests {
     }
 
     /**
-     * Passes on the outcome of a request, or the fallback if {@link #giveUpOn} ends it first.
-     *
-     * @param request must not fail
+     * Registers a request, and returns where its outcome must go. The caller gets that outcome, or
+     * the fallback if {@link #giveUpOn} ends the request first.
      */
-    <T> void await(int node, Future<T> request, Supplier<T> fallback, Consumer<T> whenDone) {
+    <T> Consumer<T> add(int node, Supplier<T> fallback, Consumer<T> whenDone) {
         Set<Runnable> unanswered = byNode.computeIfAbsent(node, none -> new LinkedHashSet<>());
         Runnable giveUp = () -> whenDone.accept(fallback.get());
         synchronized (unanswered) {
             unanswered.add(giveUp);
         }
-        request.onSuccess(
-                outcome -> {
-                    if (remove(unanswered, giveUp)) {
-                        whenDone.accept(outcome);
-                    }
-                });
+        return outcome -> {
+            if (remove(unanswered, giveUp)) {
+                whenDone.accept(outcome);
+            }
+        };
     }
 
     /** Soon ends the requests that are waiting for a node now. Later ones are not affected. */
