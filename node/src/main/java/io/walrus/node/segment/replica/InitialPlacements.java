@@ -10,13 +10,14 @@ import java.util.concurrent.TimeUnit;
 /**
  * Keeps rebalancing away from new partitions, since their creator may have chosen their nodes. The
  * metadata does not record that, so every new partition is protected for five to ten minutes. The
- * protection ends early if the partition rolls over. It also ends if a node joins, may lead again
- * or changes its traits, because any placement may then be outdated. Thread-safe.
+ * protection ends early if the partition rolls over. It also ends if a node comes up, may lead
+ * again or changes its traits, because any placement may then be outdated. Thread-safe.
  */
 final class InitialPlacements {
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private Set<Integer> live = Set.of();
+    private Set<Integer> withRoom = Set.of();
     private Map<Integer, NodeTraits> traits = Map.of();
     private long version = -1;
     private long settledVersion = Long.MAX_VALUE;
@@ -24,11 +25,13 @@ final class InitialPlacements {
     private long periodNanos;
 
     /** Call it for every change of the metadata, and regularly in between. */
-    synchronized void observe(ClusterMetadata view, Set<Integer> liveNow, long nowNanos) {
+    synchronized void observe(
+            ClusterMetadata view, Set<Integer> liveNow, Set<Integer> withRoomNow, long nowNanos) {
         if (view.version() < version) {
             return;
         }
-        if (version < 0 || !live.containsAll(liveNow) || !traits.equals(view.traits())) {
+        boolean hasNewLeader = !live.containsAll(liveNow) || !withRoom.containsAll(withRoomNow);
+        if (version < 0 || hasNewLeader || !traits.equals(view.traits())) {
             // What this change has created was placed with the new node already.
             settledVersion = version < 0 ? view.version() : version;
             periodVersion = settledVersion;
@@ -39,6 +42,7 @@ final class InitialPlacements {
             periodNanos = nowNanos;
         }
         live = liveNow;
+        withRoom = withRoomNow;
         traits = view.traits();
         version = view.version();
     }

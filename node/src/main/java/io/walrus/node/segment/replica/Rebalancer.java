@@ -167,7 +167,8 @@ public final class Rebalancer implements MaintainedPart {
 
     /** A failover may be too brief to show in the leases, but the wait that follows it is not. */
     private void observePlacements(ClusterMetadata view) {
-        initial.observe(view, store.sickNodes().withRoom(liveNodes.get()), scheduler.nanoTime());
+        Set<Integer> live = liveNodes.get();
+        initial.observe(view, live, store.sickNodes().withRoom(live), scheduler.nanoTime());
     }
 
     /** Starts no further work, and abandons the running copies. */
