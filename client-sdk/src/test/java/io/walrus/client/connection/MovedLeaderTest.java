@@ -30,7 +30,6 @@ final class MovedLeaderTest {
             """
             {"membership_config": {"membership": {"nodes": {"2": {"client_addr": "%s"}}}}}
             """;
-    private static final String STATE = "{\"current_segment\": 1, \"leader_node\": %d}";
     private static final Buffer ENTRY = Buffer.buffer("tea");
 
     private final Vertx vertx = Vertx.vertx();
@@ -90,13 +89,14 @@ final class MovedLeaderTest {
             case Command.Metrics _ ->
                     Optional.of(new Reply.Json(METRICS.replace("%s", leaderAddress)));
             case Command.State _ when !answersLookups -> Optional.empty();
-            case Command.State state ->
-                    Optional.of(
-                            new Reply.Json(
-                                    STATE.formatted(state.topic().equals("orders") ? 2 : 3)));
+            case Command.State state -> Optional.of(ledBy(state.topic().equals("orders") ? 2 : 3));
             case Command.Hello _ -> Optional.of(ScriptedServer.OLD_HELLO);
             default -> Optional.of(new Reply.Place(1, 0));
         };
+    }
+
+    private static Reply ledBy(int node) {
+        return new Reply.Json("{\"current_segment\": 1, \"leader_node\": %d}".formatted(node));
     }
 
     private <T> Future<T> onEventLoop(Supplier<Future<T>> call) {
