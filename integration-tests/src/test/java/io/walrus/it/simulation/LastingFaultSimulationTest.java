@@ -78,6 +78,13 @@ final class LastingFaultSimulationTest {
         assertPasses(nodes, 3, run -> run.holdStarvedNode(METADATA_LEADER));
     }
 
+    /** In this seed, both peers hand partitions back in the same round. */
+    @Test
+    @Tag("scale")
+    void twoPeersShareTheRoomOfANodeOnProbation() {
+        assertSeedPasses(2, 3, run -> run.holdStarvedNode(METADATA_LEADER));
+    }
+
     @Test
     @Tag("slow")
     void workThatASlowMetadataLeaderHasTakenFromItsPeersIsNoExcuse() {
@@ -173,10 +180,7 @@ final class LastingFaultSimulationTest {
     @Test
     @Tag("scale")
     void peersOfANodeOnProbationTakeTurnsToGiveItPartitions() {
-        Consumer<LastingFaultRun> scenario =
-                run -> run.holdSickness(Sickness.NARROW_LINK, FOLLOWER);
-        assertThat(ProductionLog.diverted(() -> LastingFaultRun.failuresOf(1, 5, 3, scenario)))
-                .isEmpty();
+        assertSeedPasses(1, 5, run -> run.holdSickness(Sickness.NARROW_LINK, FOLLOWER));
     }
 
     /** A crashing node remains a follower, and two replicas cannot do without one. */
@@ -236,6 +240,13 @@ final class LastingFaultSimulationTest {
                                                                         .stream())
                                                 .toList()))
                 .as("the failed runs; repeat one with -Dwalrus.seed=N")
+                .isEmpty();
+    }
+
+    private static void assertSeedPasses(long seed, int nodes, Consumer<LastingFaultRun> scenario) {
+        assertThat(
+                        ProductionLog.diverted(
+                                () -> LastingFaultRun.failuresOf(seed, nodes, 3, scenario)))
                 .isEmpty();
     }
 

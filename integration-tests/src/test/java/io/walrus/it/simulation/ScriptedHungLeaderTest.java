@@ -34,10 +34,7 @@ final class ScriptedHungLeaderTest {
                     time.runFor(AFTER_TAKEOVER_MILLIS);
 
                     assertThat(next.result()).isEqualTo(Reply.ok());
-                    assertThat(lost.result())
-                            .isInstanceOfSatisfying(
-                                    Reply.Err.class,
-                                    error -> assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN));
+                    assertIsUnknown(lost);
                     assertThat(script.read(follower)).containsExactly("first", "next");
                 });
     }
@@ -53,7 +50,7 @@ final class ScriptedHungLeaderTest {
                     awaitTakeover(script);
                     time.runFor(AFTER_TAKEOVER_MILLIS);
 
-                    assertThat(read.succeeded()).isTrue();
+                    assertIsUnknown(read);
                 });
     }
 
@@ -70,6 +67,16 @@ final class ScriptedHungLeaderTest {
         int hung = script.topic().lastSegment().leaderNode();
         assertThat(time.runUntil(() -> script.topic().lastSegment().leaderNode() != hung, 2_500))
                 .isTrue();
+    }
+
+    private static void assertIsUnknown(Future<Reply> reply) {
+        assertThat(reply.result())
+                .isInstanceOfSatisfying(
+                        Reply.Err.class,
+                        error -> {
+                            assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN);
+                            assertThat(error.message()).contains("other nodes have taken over");
+                        });
     }
 
     private static Command put(String entry) {

@@ -10,6 +10,7 @@ import io.walrus.internal.wire.EncodedEntries;
 import io.walrus.metadata.FeatureLevel;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.node.task.Scheduler;
+import io.walrus.node.task.Stages;
 import io.walrus.protocol.Command;
 import io.walrus.protocol.ErrorCode;
 import io.walrus.protocol.PinnedCommand;
@@ -127,12 +128,11 @@ public final class PeerLinks {
     /** Likewise, where the verb does not determine the lane. */
     public CompletionStage<Reply> ask(NodeMetadata node, Command.OnTopic command, Lane lane) {
         forwardedQuestions.increment();
-        Future<Reply> reply =
-                send(pool.forRequests(node, command.topic(), lane), command)
-                        .onSuccess(this::countReply)
-                        .otherwise(PeerLinks::failed);
+        Future<Reply> sent = send(pool.forRequests(node, command.topic(), lane), command);
         var result = new CompletableFuture<Reply>();
-        reply.onSuccess(unanswered.add(node.id(), () -> replaced(node), result::complete)::accept);
+        Stages.onSuccess(
+                orError(sent.onSuccess(this::countReply)),
+                unanswered.add(node.id(), () -> replaced(node), result::complete));
         return result;
     }
 

@@ -84,6 +84,7 @@ import io.walrus.node.segment.RemovedSegments;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.SegmentOpener;
 import io.walrus.node.segment.SegmentReconciler;
+import io.walrus.node.segment.Takeovers;
 import io.walrus.node.segment.compaction.Cleaner;
 import io.walrus.node.segment.compaction.CleanerNode;
 import io.walrus.node.segment.compaction.CleanerOptions;
@@ -529,6 +530,12 @@ public final class DataPlaneWiring {
         maintenance.add(keyReads.indexer());
         maintenance.add(transfer);
         maintenance.add(monitor);
+        maintenance.add(
+                new Takeovers(
+                        leader -> {
+                            peers.giveUpOn(leader.node());
+                            monitor.onTakeover(leader);
+                        }));
         maintenance.add(drain);
         maintenance.add(new UnreplicatedSegments(self, metadata, rollover));
         maintenance.add(replicaMonitor);

@@ -2,17 +2,12 @@ package io.walrus.node.segment.drain;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.metadata.SegmentId;
-import io.walrus.metadata.SegmentMetadata;
-import io.walrus.metadata.SegmentState;
-import io.walrus.metadata.TopicMetadata;
-import io.walrus.metadata.ViewChange;
+import io.walrus.node.segment.Takeovers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * Keeps leaders away from a peer that has just crashed or lost its lease. It may do so again, and
@@ -61,7 +56,6 @@ final class Absences {
     /** Only the nodes that this one has seen alive, so that old metadata shows no crash. */
     private final Map<Integer, Peer> peers = new HashMap<>();
 
-    private ClusterMetadata followed = ClusterMetadata.EMPTY;
     private boolean wasLive;
 
     /** Returns whether a node has restarted. */
@@ -82,35 +76,16 @@ final class Absences {
     }
 
     /**
-     * Returns the nodes that have just lost a segment to the others. A lease may be back before the
-     * next round, which would then miss the failover.
+     * Returns whether the replaced leader must wait. Its lease may be back before the next round,
+     * which would then miss the failover.
      */
-    Set<Integer> followTakeovers(ViewChange change, long nowMillis) {
-        var replaced = new TreeSet<Integer>();
-        for (String name : change.topics().orElse(Set.of())) {
-            Optional<SegmentMetadata> lost = lostSince(followed, change.view(), name);
-            lost.ifPresent(segment -> replaced.add(segment.leaderNode()));
-            Peer peer = lost.map(segment -> peers.get(segment.leaderNode())).orElse(null);
-            if (peer != null && !peer.isLeaving && peer.boot == lost.orElseThrow().leaderBoot()) {
-                peer.waitFrom(nowMillis);
-            }
+    boolean followTakeover(Takeovers.Replaced leader, long nowMillis) {
+        Peer peer = peers.get(leader.node());
+        if (peer == null || peer.isLeaving || peer.boot != leader.boot()) {
+            return false;
         }
-        followed = change.view();
-        return replaced;
-    }
-
-    /** Only the change counts, because a segment may wait for its seal for a long time. */
-    private static Optional<SegmentMetadata> lostSince(
-            ClusterMetadata before, ClusterMetadata view, String topic) {
-        return before.topic(topic)
-                .flatMap(TopicMetadata::openSegment)
-                .flatMap(open -> view.segment(new SegmentId(topic, open.number())))
-                .filter(one -> one.state() == SegmentState.SEALING && !one.isLeaderLost(view))
-                .filter(one -> leaderOf(view, topic) != one.leaderNode());
-    }
-
-    private static int leaderOf(ClusterMetadata view, String topic) {
-        return view.topic(topic).orElseThrow().lastSegment().leaderNode();
+        peer.waitFrom(nowMillis);
+        return true;
     }
 
     /** Call it in each round. Just after an election, even a healthy node may not be live yet. */

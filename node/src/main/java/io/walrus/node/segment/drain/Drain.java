@@ -151,8 +151,7 @@ public final class Drain implements MaintainedPart {
         State state = policy.update(facts, now);
         boolean drains = state == State.DRAINED;
         publishVerdict();
-        monitor.reportLeadersMax(policy.limit());
-        store.sickNodes().limit(self, policy.limit().map(max -> Math.max(0, max - led.size())));
+        monitor.limits().setOwn(policy.limit(), view);
         if (drains != isForFault) {
             change(drains);
         }
@@ -164,11 +163,15 @@ public final class Drain implements MaintainedPart {
         }
         if (!isForFault && policy.isFaultSettled(now)) {
             handOver(transfer.ledHere(view), view, successors);
-        } else if (state == State.PROBATION && led.size() > 2 * policy.leadersMax()) {
-            // Takeovers, new topics and older nodes do not know the limit.
-            handOver(led.subList(policy.leadersMax(), led.size()), view, successors);
+        } else if (state == State.PROBATION) {
+            handOver(surplusOf(led, policy.limit().orElseThrow()), view, successors);
         }
         return state != State.HEALTHY || fault.isPresent();
+    }
+
+    /** Takeovers, new topics and older nodes do not know the limit, so they may far exceed it. */
+    private static List<SegmentId> surplusOf(List<SegmentId> led, int limit) {
+        return led.size() > 2 * limit ? led.subList(limit, led.size()) : List.of();
     }
 
     private void publishVerdict() {

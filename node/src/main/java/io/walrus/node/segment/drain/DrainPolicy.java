@@ -238,10 +238,6 @@ final class DrainPolicy {
         return finding.filter(found -> state == State.DRAINED);
     }
 
-    int leadersMax() {
-        return leadersMax;
-    }
-
     /**
      * Returns how many partitions the node may lead, if that is limited. A drained node announces
      * its first step early, so that its peers know it at the return.

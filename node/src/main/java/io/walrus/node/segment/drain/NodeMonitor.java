@@ -8,6 +8,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.MemberGossip;
 import io.walrus.node.peer.Peer;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.Takeovers;
 import io.walrus.node.segment.drain.Delays.Grade;
 import io.walrus.node.segment.drain.Report.Fault;
 import io.walrus.node.segment.drain.Report.Flag;
@@ -62,8 +63,6 @@ public final class NodeMonitor implements MaintainedPart {
     /** A round probes this many neighbours, as many links in trouble, and one more in turn. */
     private static final int NEIGHBOURS = 4;
 
-    private static final int ROUNDS_PER_TURN = 4;
-
     /** Shorter than it takes for a link to count as broken. */
     private static final long CUT_OFF_MILLIS = 3_000;
 
@@ -92,7 +91,7 @@ public final class NodeMonitor implements MaintainedPart {
     private final Load disk;
     private final Load requests;
     private final Reports reports = new Reports();
-    private final Absences absences = new Absences();
+    private final LeaderLimits limits;
     private final StarvedPeers starved = new StarvedPeers();
     private final AtomicBoolean isAwaitingLoops = new AtomicBoolean();
 
@@ -114,7 +113,6 @@ public final class NodeMonitor implements MaintainedPart {
     private volatile List<Link> probed = List.of();
     private volatile byte[] message = PING;
     private volatile DrainPolicy.Symptoms symptoms = DrainPolicy.Symptoms.NONE;
-    private volatile Optional<Integer> leadersMax = Optional.empty();
     private volatile Runnable whileSick = () -> {};
 
     /**
@@ -140,6 +138,7 @@ public final class NodeMonitor implements MaintainedPart {
         this.leaselessNanos = leaselessNanos;
         this.appendCount = appendCount;
         this.scheduler = scheduler;
+        this.limits = new LeaderLimits(self.nodeId(), store.sickNodes());
         long now = nowMillis();
         this.network = new Load(Load.BYTE_RATE_MIN, now);
         this.disk = new Load(Load.BYTE_RATE_MIN, now);
@@ -161,6 +160,11 @@ public final class NodeMonitor implements MaintainedPart {
         }
     }
 
+    /** Keeps new partitions away from a leader that has just been replaced. */
+    public void onTakeover(Takeovers.Replaced leader) {
+        limits.onTakeover(leader, nowMillis());
+    }
+
     /**
      * Returns the other live nodes, each with the reason why it cannot write, if it reports one.
      */
@@ -177,9 +181,8 @@ public final class NodeMonitor implements MaintainedPart {
         return symptoms;
     }
 
-    /** Sets how many partitions this node tells its peers that it may lead. */
-    void reportLeadersMax(Optional<Integer> limit) {
-        leadersMax = limit;
+    LeaderLimits limits() {
+        return limits;
     }
 
     /** Sets what runs after each round that finds this node sick. It must not block. */
@@ -206,13 +209,8 @@ public final class NodeMonitor implements MaintainedPart {
     }
 
     @Override
-    public synchronized void onChange(ViewChange change) {
-        boolean hasRestart = absences.follow(change.view(), nowMillis());
-        Set<Integer> replaced = absences.followTakeovers(change, nowMillis());
-        replaced.forEach(peers::giveUpOn);
-        if (hasRestart || !replaced.isEmpty()) {
-            limitLeaders(change.view(), nowMillis());
-        }
+    public void onChange(ViewChange change) {
+        limits.onChange(change.view(), nowMillis());
         if (change.view().nodes().size() > 1) {
             rounds.request();
         }
@@ -306,9 +304,7 @@ public final class NodeMonitor implements MaintainedPart {
         Diagnosis diagnosis = diagnosisOf.apply(own);
         copyVerdicts(diagnosis, now);
         gossip.takeOverFrom(starved.update(peersReports(), diagnosisOf, now));
-        absences.follow(view, now);
-        absences.followLeases(view, self.nodeId(), live, now);
-        limitLeaders(view, now);
+        limits.onRound(view, live, current, now);
         probed = nextRound(now);
         message = Reports.messageOf(own, current, live).encode();
         uninformed.clear();
@@ -422,7 +418,7 @@ public final class NodeMonitor implements MaintainedPart {
                 verdict.map(found -> found.sickness().label()).orElse(""),
                 verdict.map(Finding::detail).orElse(""),
                 Optional.of(work),
-                leadersMax);
+                limits.own());
     }
 
     private boolean applies(Flag flag, Work work, boolean isBusy, boolean hasSlowSyncs, long now) {
@@ -460,49 +456,6 @@ public final class NodeMonitor implements MaintainedPart {
                 excusedUntilMillis = now + DrainPolicy.RELAPSE_MILLIS;
             }
         }
-    }
-
-    private void limitLeaders(ClusterMetadata view, long now) {
-        store.sickNodes().recordCrashing(absences.crashing(now));
-        for (int node : view.nodes().keySet()) {
-            if (node != self.nodeId()) {
-                Optional<Integer> room = absences.roomOf(node, now).or(() -> roomOf(view, node));
-                store.sickNodes()
-                        .limit(
-                                node,
-                                room.map(all -> mayUseRoom(view, node) ? Math.ceilDiv(all, 2) : 0));
-            }
-        }
-    }
-
-    /** Counts in the metadata, because a report would show a handover only a second later. */
-    private Optional<Integer> roomOf(ClusterMetadata view, int node) {
-        return reportOf(node)
-                .flatMap(Report::leadersMax)
-                .map(max -> view.isDraining(node) ? max : Math.max(0, max - ledBy(view, node)));
-    }
-
-    private static int ledBy(ClusterMetadata view, int node) {
-        return (int)
-                view.topics().values().stream()
-                        .filter(topic -> topic.lastSegment().leaderNode() == node)
-                        .count();
-    }
-
-    /**
-     * Each peer would spend the same room, so they take turns in pairs, and each spends half. The
-     * last round of a turn is left out, because the next pair may already have heard that its own
-     * has begun.
-     */
-    private boolean mayUseRoom(ClusterMetadata view, int node) {
-        List<Integer> givers = view.nodes().keySet().stream().filter(id -> id != node).toList();
-        if (givers.size() <= 2) {
-            return true;
-        }
-        long round = reportOf(node).map(Report::sequence).orElse(0L);
-        long turn = round / ROUNDS_PER_TURN;
-        return round % ROUNDS_PER_TURN < ROUNDS_PER_TURN - 1
-                && Math.floorMod(givers.indexOf(self.nodeId()) - 2 * turn, givers.size()) < 2;
     }
 
     /** That is every link of up to six nodes, and a larger cluster costs each node no more. */
