@@ -196,6 +196,10 @@ final class Cluster {
 
     /** Opens a client's connection to a node. */
     PeerTransport.Connection connect(Machine machine) {
+        return connect(machine, CLIENT_TIMEOUT_MILLIS);
+    }
+
+    PeerTransport.Connection connect(Machine machine, int timeoutMillis) {
         Optional<Node> server = machine.listening();
         return server.isEmpty()
                 ? command -> Socket.refused(time::afterMillis)
@@ -204,7 +208,7 @@ final class Cluster {
                                 Network.CLIENTS,
                                 time::afterMillis,
                                 server.get(),
-                                CLIENT_TIMEOUT_MILLIS)
+                                timeoutMillis)
                         ::send;
     }
 }

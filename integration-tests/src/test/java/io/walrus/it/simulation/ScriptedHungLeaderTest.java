@@ -83,7 +83,8 @@ final class ScriptedHungLeaderTest {
         return new Command.Put(TOPIC, Buffer.buffer(entry));
     }
 
+    /** The client outwaits the node, so that any reply comes from the node. */
     private static Future<Reply> send(Script script, Machine through, Command command) {
-        return script.clients.connect(through).send(command);
+        return script.cluster.connect(through, 2 * Node.RPC_MILLIS).send(command);
     }
 }
