@@ -81,10 +81,10 @@ import io.walrus.node.segment.AbandonedSegments;
 import io.walrus.node.segment.LeadershipTransfer;
 import io.walrus.node.segment.PlacementCandidates;
 import io.walrus.node.segment.RemovedSegments;
+import io.walrus.node.segment.ReplacedLeaders;
 import io.walrus.node.segment.Rollover;
 import io.walrus.node.segment.SegmentOpener;
 import io.walrus.node.segment.SegmentReconciler;
-import io.walrus.node.segment.Takeovers;
 import io.walrus.node.segment.compaction.Cleaner;
 import io.walrus.node.segment.compaction.CleanerNode;
 import io.walrus.node.segment.compaction.CleanerOptions;
@@ -531,7 +531,7 @@ public final class DataPlaneWiring {
         maintenance.add(transfer);
         maintenance.add(monitor);
         maintenance.add(
-                new Takeovers(
+                new ReplacedLeaders(
                         leader -> {
                             peers.giveUpOn(leader.node());
                             monitor.onTakeover(leader);

@@ -2,7 +2,7 @@ package io.walrus.node.segment.drain;
 
 import io.walrus.metadata.ClusterMetadata;
 import io.walrus.metadata.NodeMetadata;
-import io.walrus.node.segment.Takeovers;
+import io.walrus.node.segment.ReplacedLeaders;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +79,7 @@ final class Absences {
      * Returns whether the replaced leader must wait. Its lease may be back before the next round,
      * which would then miss the failover.
      */
-    boolean followTakeover(Takeovers.Replaced leader, long nowMillis) {
+    boolean followTakeover(ReplacedLeaders.Leader leader, long nowMillis) {
         Peer peer = peers.get(leader.node());
         if (peer == null || peer.isLeaving || peer.boot != leader.boot()) {
             return false;

@@ -1,7 +1,7 @@
 package io.walrus.node.segment.drain;
 
 import io.walrus.metadata.ClusterMetadata;
-import io.walrus.node.segment.Takeovers;
+import io.walrus.node.segment.ReplacedLeaders;
 import io.walrus.node.task.SickNodes;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ final class LeaderLimits {
         }
     }
 
-    synchronized void onTakeover(Takeovers.Replaced leader, long nowMillis) {
+    synchronized void onTakeover(ReplacedLeaders.Leader leader, long nowMillis) {
         if (absences.followTakeover(leader, nowMillis) && leader.node() != self) {
             sickNodes.limit(leader.node(), Optional.of(0));
         }

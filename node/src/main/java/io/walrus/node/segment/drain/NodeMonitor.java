@@ -8,7 +8,7 @@ import io.walrus.metadata.lease.LeaseHolder;
 import io.walrus.metadata.lease.MemberGossip;
 import io.walrus.node.peer.Peer;
 import io.walrus.node.peer.PeerLinks;
-import io.walrus.node.segment.Takeovers;
+import io.walrus.node.segment.ReplacedLeaders;
 import io.walrus.node.segment.drain.Delays.Grade;
 import io.walrus.node.segment.drain.Report.Fault;
 import io.walrus.node.segment.drain.Report.Flag;
@@ -161,7 +161,7 @@ public final class NodeMonitor implements MaintainedPart {
     }
 
     /** Keeps new partitions away from a leader that has just been replaced. */
-    public void onTakeover(Takeovers.Replaced leader) {
+    public void onTakeover(ReplacedLeaders.Leader leader) {
         limits.onTakeover(leader, nowMillis());
     }
 

@@ -9,7 +9,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentId;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.ViewChange;
-import io.walrus.node.segment.Takeovers;
+import io.walrus.node.segment.ReplacedLeaders;
 import io.walrus.node.task.SickNodes;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +26,8 @@ final class LeaderLimitsTest {
     private final SickNodes sickNodes = new SickNodes();
     private final LeaderLimits limits = new LeaderLimits(1, sickNodes);
     private long nowMillis;
-    private final Takeovers takeovers =
-            new Takeovers(leader -> limits.onTakeover(leader, nowMillis));
+    private final ReplacedLeaders replaced =
+            new ReplacedLeaders(leader -> limits.onTakeover(leader, nowMillis));
     private ClusterMetadata view = ClusterMetadata.EMPTY;
 
     @BeforeEach
@@ -53,7 +53,7 @@ final class LeaderLimitsTest {
 
     @Test
     void takeoverIsNoticedInAChangeThatNamesNoTopic() {
-        takeovers.onChange(ViewChange.whole(view.apply(takeover()).next()));
+        replaced.onChange(ViewChange.whole(view.apply(takeover()).next()));
 
         assertThat(sickNodes.roomOf(2)).contains(0);
     }
@@ -63,7 +63,7 @@ final class LeaderLimitsTest {
         apply(takeover());
 
         nowMillis = 20_000;
-        takeovers.onChange(new ViewChange(view, Optional.of(Set.of("orders"))));
+        replaced.onChange(new ViewChange(view, Optional.of(Set.of("orders"))));
 
         assertThat(roomAt(31_000)).isEmpty();
     }
@@ -122,7 +122,7 @@ final class LeaderLimitsTest {
     private void apply(MetadataCommand command) {
         ClusterMetadata.Transition done = view.apply(command);
         assertThat(done.outcome().isApplied()).as("%s", done.outcome()).isTrue();
-        takeovers.onChange(ViewChange.of(view, command, done.next()));
+        replaced.onChange(ViewChange.of(view, command, done.next()));
         view = done.next();
     }
 }

@@ -16,20 +16,20 @@ import java.util.function.Consumer;
  * Tells its listener which leaders have just lost a segment to other nodes. It is not thread-safe,
  * and relies on changes arriving one at a time.
  */
-public final class Takeovers implements MaintainedPart {
+public final class ReplacedLeaders implements MaintainedPart {
 
     /**
      * A leader that has been replaced.
      *
      * @param boot the run of that node in which it led the segment
      */
-    public record Replaced(int node, long boot) {}
+    public record Leader(int node, long boot) {}
 
-    private final Consumer<Replaced> listener;
+    private final Consumer<Leader> listener;
     private ClusterMetadata followed = ClusterMetadata.EMPTY;
 
     /** The listener hears of a leader at most once for each change, and must not block. */
-    public Takeovers(Consumer<Replaced> listener) {
+    public ReplacedLeaders(Consumer<Leader> listener) {
         this.listener = listener;
     }
 
@@ -38,10 +38,10 @@ public final class Takeovers implements MaintainedPart {
         ClusterMetadata before = followed;
         followed = change.view();
         Set<String> topics = change.topics().orElse(before.topics().keySet());
-        List<Replaced> replaced =
+        List<Leader> replaced =
                 topics.stream()
                         .flatMap(topic -> lostSince(before, change.view(), topic).stream())
-                        .map(lost -> new Replaced(lost.leaderNode(), lost.leaderBoot()))
+                        .map(lost -> new Leader(lost.leaderNode(), lost.leaderBoot()))
                         .distinct()
                         .toList();
         replaced.forEach(listener);
