@@ -8,6 +8,7 @@ import io.walrus.bench.Build;
 import io.walrus.bench.EngineBench;
 import io.walrus.bench.machine.Machine;
 import io.walrus.bench.machine.NetworkNamespace;
+import io.walrus.bench.machine.StolenTime;
 import io.walrus.bench.wire.ClassCache;
 import io.walrus.bench.wire.NatsCluster;
 import io.walrus.testing.ManualPage;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -163,13 +165,16 @@ public final class SickBench {
         inParallel(trials, Lane::prepare);
         // Each call reports the load since the previous one.
         system.getCpuLoad();
+        StolenTime stolen = StolenTime.watch();
         inParallel(trials, Lane::hold);
+        Optional<String> worstSecond = stolen.stop();
         long busyPercent = Math.round(100 * system.getCpuLoad());
         inParallel(trials, Lane::verify);
         inParallel(trials, Lane::finish);
         for (var trial : trials.entrySet()) {
             report(trial.getKey(), trial.getValue());
         }
+        worstSecond.ifPresent(progress::println);
         progress.println("The processors were " + busyPercent + "% busy during these trials.\n");
     }
 
