@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -35,6 +37,12 @@ final class SealQuorum {
      */
     private static final long DAMAGED_MILLIS = 500;
 
+    /**
+     * After this time without progress, a source that is not live is presumed dead. It is longer
+     * than the wait for spares, because a drained source may only be waiting for one.
+     */
+    private static final long SOURCE_SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+
     private static final long WATCH_MILLIS = 200;
     private static final long MILLIS_MAX = 20_000;
 
@@ -45,8 +53,10 @@ final class SealQuorum {
      * @param spares asked if too few of the first ones seal in time. They are looked up repeatedly,
      *     because no node counts as live during an election
      * @param needed how many of them must
+     * @param isLive whether a node has a lease and is not drained
      */
-    record Targets(List<Replica> first, Supplier<List<Replica>> spares, int needed) {}
+    record Targets(
+            List<Replica> first, Supplier<List<Replica>> spares, int needed, IntPredicate isLive) {}
 
     private final ReplicaLinks links;
     private final StoredSegment segment;
@@ -57,8 +67,10 @@ final class SealQuorum {
     private final SegmentState state;
     private final List<Replica> sealed = new ArrayList<>();
     private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
+    private final Map<Replica, String> lastProgress = new ConcurrentHashMap<>();
     private final Set<Replica> askedSpares = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
+    private volatile long progressNanos;
 
     private SealQuorum(
             ReplicaLinks links,
@@ -75,6 +87,7 @@ final class SealQuorum {
         this.targets = targets;
         this.work = work;
         this.state = state;
+        this.progressNanos = links.scheduler().nanoTime();
     }
 
     /**
@@ -107,12 +120,19 @@ final class SealQuorum {
 
     /** Ends an attempt that was overtaken, even if no replica is left whose reply would end it. */
     private void watch() {
-        if (isOver()) {
+        if (isOver() || hasLostSource()) {
             fail(ErrorCode.UNKNOWN);
         } else {
             askSpares();
             links.scheduler().schedule(WATCH_MILLIS, this::watch);
         }
+    }
+
+    /** The next attempt may agree on a count without that node, or else reports the wait for it. */
+    private boolean hasLostSource() {
+        return source != links.self()
+                && !targets.isLive().test(source)
+                && links.scheduler().nanoTime() - progressNanos >= SOURCE_SILENCE_NANOS_MAX;
     }
 
     private void askSpares() {
@@ -147,9 +167,12 @@ final class SealQuorum {
 
     private void refused(Replica target, Throwable failure) {
         Reply.Err err = Refusals.of(failure);
-        boolean isNews = !err.message().equals(lastAnswers.put(target, err.message()));
+        lastAnswers.put(target, err.message());
         if (new RefusedException(err).is(Reason.COPYING)) {
-            if (isNews) {
+            // A copy that has only begun, or resumes after a failure, has not advanced.
+            String before = lastProgress.put(target, err.message());
+            if (before != null && !before.equals(err.message())) {
+                progressNanos = links.scheduler().nanoTime();
                 work.progressed();
             }
             return;

@@ -39,7 +39,11 @@ final class SealTargets {
         ClusterMetadata view = views.get();
         int needed = Math.min(segment.ackQuorum(), view.nodes().size());
         List<Replica> first = of(view, nodes, live.get(), needed);
-        return new SealQuorum.Targets(first, () -> spares(views.get(), first, live.get()), needed);
+        return new SealQuorum.Targets(
+                first,
+                () -> spares(views.get(), first, live.get()),
+                needed,
+                node -> live.get().contains(node));
     }
 
     /** The live members that are not among the targets. */

@@ -55,7 +55,7 @@ final class SpareCopies {
     CompletionStage<Void> add(StoredSegment segment, long count, Replica target) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         Stalls.Work work = segment.track(stalls, Stalls.Kind.COPY, () -> !ended.isDone());
-        var targets = new SealQuorum.Targets(List.of(target), List::of, 1);
+        var targets = new SealQuorum.Targets(List.of(target), List::of, 1, node -> true);
         return SealQuorum.of(
                         links, segment, SegmentState.SEALED, count, links.self(), targets, work)
                 .whenComplete((copied, failure) -> ended.complete(null))

@@ -2,6 +2,7 @@ package io.walrus.node.segment.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.walrus.internal.wire.ErrorToken;
 import io.walrus.metadata.MetadataCommand;
 import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.Replica;
@@ -17,11 +18,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A segment is sealed although one of its two replicas cannot store it. */
+/** Node 1 seals a segment whose other replica, node 2, cannot store it. */
 final class SealQuorumTest {
     private final ManualScheduler scheduler = new ManualScheduler();
     private Set<Integer> live = Set.of(1, 2, 3);
+    private final Stalls stalls = new Stalls(scheduler);
+    private Reply replyOfReplica = new Reply.Err(ErrorCode.STORAGE_FULL, "no space");
 
     @Test
     void spareNodeReplacesALiveReplicaWithAFullDisk() {
@@ -46,6 +51,25 @@ final class SealQuorumTest {
                 .isCompletedWithValue(List.of(new Replica(1, "s1"), new Replica(3, "s3")));
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 1", "1, 0"})
+    void copyThatKeepsFailingHasStalledUnlessItAdvances(int entriesPerAttempt, int stalled) {
+        live = Set.of(1, 2);
+        CompletionStage<List<Replica>> holders = seal();
+
+        for (int attempt = 0; attempt < 6; attempt++) {
+            int copied = attempt * entriesPerAttempt;
+            replyOfReplica =
+                    new Reply.Err(ErrorCode.NO_LEADER, ErrorToken.COPYING.mark(copied, "copying"));
+            scheduler.advance(1_000);
+            replyOfReplica = new Reply.Err(ErrorCode.NO_LEADER, "node 1 did not answer");
+            scheduler.advance(1_000);
+        }
+
+        assertThat(holders).isNotDone();
+        assertThat(stalls.stalled()).hasSize(stalled);
+    }
+
     private CompletionStage<List<Replica>> seal() {
         var metadata = new FakeMetadata();
         metadata.apply(new MetadataCommand.FoundCluster("cluster", 2, 2));
@@ -53,10 +77,10 @@ final class SealQuorumTest {
             var node = new NodeMetadata(id, "h:" + id, "h", id, "s" + id, 1);
             metadata.apply(new MetadataCommand.RegisterNode(node, ""));
         }
-        Reply full = new Reply.Err(ErrorCode.STORAGE_FULL, "no space");
         ReplicaLinks.Sender others =
                 (node, copy) ->
-                        CompletableFuture.completedStage(node.id() == 2 ? full : Reply.ok());
+                        CompletableFuture.completedStage(
+                                node.id() == 2 ? replyOfReplica : Reply.ok());
         metadata.apply(
                 new MetadataCommand.CreateTopic(
                         "events", new MetadataCommand.Placement(1, List.of(1, 2))));
@@ -76,7 +100,7 @@ final class SealQuorumTest {
                         segment.knownIn(metadata.view()).orElseThrow(),
                         List.of(1, 2),
                         () -> live);
-        Stalls.Work work = segment.track(new Stalls(scheduler), Stalls.Kind.SEAL, () -> true);
+        Stalls.Work work = segment.track(stalls, Stalls.Kind.SEAL, () -> true);
         return SealQuorum.of(links, segment, SegmentState.OPEN, 5, 1, targets, work);
     }
 }
