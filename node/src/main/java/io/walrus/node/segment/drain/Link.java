@@ -31,11 +31,15 @@ final class Link {
     /**
      * Whether the trouble is in a single link. A load cannot cause that, because the Raft port
      * carries no entries, and a full network or processor would strain the other links too.
+     *
+     * @param pauses those of this node, which can delay the probes of any one link
      */
-    static boolean isOnlyOneBad(Collection<Link> links, long nowMillis) {
+    static boolean isOnlyOneBad(Collection<Link> links, Grade pauses, long nowMillis) {
         List<Link> strained =
                 links.stream().filter(link -> link.wasJustStrained(nowMillis)).toList();
-        return strained.size() == 1 && strained.getFirst().raft.grade(nowMillis) != Grade.GOOD;
+        return pauses != Grade.SLOW
+                && strained.size() == 1
+                && strained.getFirst().raft.grade(nowMillis) != Grade.GOOD;
     }
 
     /**

@@ -295,7 +295,7 @@ public final class NodeMonitor implements MaintainedPart {
             receive(PING);
         }
         Work work = measureWork(fault, now);
-        boolean hasOneBadLink = Link.isOnlyOneBad(links.values(), now);
+        boolean hasOneBadLink = Link.isOnlyOneBad(links.values(), pauses.grade(now), now);
         Report own = ownReport(work, !hasOneBadLink && isBusy(now), now);
         reports.add(new Reports.Message(own, List.of()), now);
         current = reports.current(members, now);

@@ -3,6 +3,7 @@ package io.walrus.node.segment.drain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.walrus.metadata.NodeMetadata;
+import io.walrus.node.segment.drain.Delays.Grade;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -13,12 +14,21 @@ final class LinkTest {
 
     private final Link first = new Link(new NodeMetadata(1, "h:1", "h", 1, "store-1", 1));
     private final Link second = new Link(new NodeMetadata(2, "h:2", "h", 2, "store-2", 1));
+    private Grade pauses = Grade.GOOD;
 
     @Test
     void slowRaftPortOfOnePeerIsOneBadLink() {
         slowDown(first.raft);
 
         assertThat(isOnlyOneBad()).isTrue();
+    }
+
+    @Test
+    void loadMayDelayTheRaftPortOfOnePeerIfItMakesThisNodePause() {
+        slowDown(first.raft);
+        pauses = Grade.SLOW;
+
+        assertThat(isOnlyOneBad()).isFalse();
     }
 
     @Test
@@ -37,7 +47,7 @@ final class LinkTest {
     }
 
     private boolean isOnlyOneBad() {
-        return Link.isOnlyOneBad(List.of(first, second), NOW_MILLIS);
+        return Link.isOnlyOneBad(List.of(first, second), pauses, NOW_MILLIS);
     }
 
     private static void slowDown(Probe probe) {
