@@ -122,10 +122,14 @@ final class TopicClients {
                                                 .compose(later -> resend(append, triesLeft - 1));
                             }
                             return Future.succeededFuture(
-                                    reply instanceof Reply.Empty
-                                            ? new Reply.Err(ErrorCode.NO_LEADER, "not found")
-                                            : reply);
+                                    reply instanceof Reply.Empty ? notFound(append) : reply);
                         });
+    }
+
+    /** The entry was never stored, unless a power cut has since taken it from every replica. */
+    private Reply notFound(Command.AppendNumbered append) {
+        boolean isLost = clients.lost.hasValue(append.entries().getFirst().toString());
+        return new Reply.Err(isLost ? ErrorCode.UNKNOWN : ErrorCode.NO_LEADER, "not found");
     }
 
     Future<Reply> get() {
