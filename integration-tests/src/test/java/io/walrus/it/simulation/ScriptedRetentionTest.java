@@ -107,6 +107,66 @@ final class ScriptedRetentionTest {
                 });
     }
 
+    /** A machine without a battery starts like this after a power cut. */
+    @Test
+    void firstEntryOfANodeThatStartsWithItsClockBehindDoesNotExpireEarly() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Machine wrong = leader(script);
+                    restartAllWithOneClockBehind(script, wrong);
+
+                    assertThat(append(script, wrong, "first")).isInstanceOf(Reply.Place.class);
+                    assertThat(leader(script)).isSameAs(wrong);
+                    roll(script);
+                    time.runFor(AGE / 2);
+
+                    assertThat(script.read(wrong)).containsExactly("first");
+                });
+    }
+
+    @Test
+    void nodeStoresNothingUntilItHasSeenAnotherClock() {
+        Script.run(
+                time,
+                3,
+                script -> {
+                    Network network = script.cluster.network;
+                    var firewall = new Network.Fault.Firewalled();
+                    Machine wrong = script.cluster.machine(2);
+                    network.impairFrom(wrong.id, firewall, Network.Port.DATA);
+                    restartAllWithOneClockBehind(script, wrong);
+                    assertThat(time.runUntil(() -> leader(script) == wrong, 1_000)).isTrue();
+
+                    assertThat(append(script, wrong, "refused"))
+                            .isInstanceOfSatisfying(
+                                    Reply.Err.class,
+                                    error -> assertThat(error.code().mayHaveHappened()).isFalse());
+                    network.heal();
+                    script.clients.insist(new Command.Append(TOPIC, Buffer.buffer("first")));
+                    roll(script);
+                    time.runFor(AGE / 2);
+
+                    assertThat(script.read(wrong)).containsExactly("first");
+                });
+    }
+
+    private void restartAllWithOneClockBehind(Script script, Machine wrong) {
+        script.cluster.levels.upgrade(FeatureLevel.SIZES);
+        keep(script, new Retention(AGE, 0, 0, false));
+        script.cluster.machines.forEach(Machine::kill);
+        wrong.setClockError(-365 * DAY);
+        script.cluster.machines.forEach(Machine::start);
+        assertThat(time.runUntil(() -> wrong.listening().isPresent(), 10_000)).isTrue();
+    }
+
+    private static Reply append(Script script, Machine through, String entry) {
+        var connection = script.cluster.connect(through, 3 * Node.RPC_MILLIS);
+        return script.clients.await(
+                connection.send(new Command.Append(TOPIC, Buffer.buffer(entry))));
+    }
+
     @Test
     void entriesAfterAJumpAheadGetTheRightTimeOnEveryReplica() {
         Script.run(

@@ -76,7 +76,12 @@ public final class SegmentOpener implements SegmentDemand {
 
     @Override
     public CompletionStage<Void> open(StoredSegment segment) {
-        return opening.run(segment, () -> use(segment).thenCompose(used -> openWriter(segment)));
+        return opening.run(
+                segment,
+                () ->
+                        use(segment)
+                                .thenCompose(used -> store.clock().awaitCheck())
+                                .thenCompose(checked -> openWriter(segment)));
     }
 
     /** Whatever the outcome is, only the view decides whether the writer may be opened. */

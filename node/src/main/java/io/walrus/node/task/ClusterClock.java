@@ -5,9 +5,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The time of day, checked against the other nodes' clocks. Thread-safe; all times are milliseconds
@@ -54,6 +57,8 @@ public final class ClusterClock {
     private volatile List<Long> latestOffsets = List.of();
 
     private volatile BooleanSupplier isConfirmed = () -> true;
+    private volatile Supplier<CompletionStage<Void>> check =
+            () -> CompletableFuture.completedStage(null);
 
     /** The earliest time minus the monotonic one, when it was last compared. Guarded by this. */
     private long comparedOffsetMillis;
@@ -76,6 +81,19 @@ public final class ClusterClock {
     /** Whether enough other clocks are known to notice that this node's is wrong. */
     public boolean isConfirmed() {
         return isConfirmed.getAsBoolean();
+    }
+
+    /** Sets what {@link #awaitCheck} waits for. */
+    public void checkBy(Supplier<CompletionStage<Void>> comparison) {
+        check = comparison;
+    }
+
+    /**
+     * Completes once this clock has been compared with the others, and fails if none answers in
+     * time. Whatever dates data must wait for that, because an early date makes the data expire.
+     */
+    public CompletionStage<Void> awaitCheck() {
+        return check.get();
     }
 
     /** Returns the time with which to date an entry. */

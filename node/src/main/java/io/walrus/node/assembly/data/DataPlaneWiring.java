@@ -262,6 +262,7 @@ public final class DataPlaneWiring {
         var survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
+        store.clock().checkBy(() -> survey.awaitClockCheck(scheduler));
         var groups =
                 new Groups(
                         coordinators,
@@ -271,8 +272,7 @@ public final class DataPlaneWiring {
                         memory.budget(NodeMemory.Use.READ_AHEAD),
                         memory.groups(),
                         scheduler,
-                        store.clock()::agreedMillis,
-                        () -> survey.awaitClockCheck(scheduler));
+                        store.clock()::agreedMillis);
 
         var sizes = new TopicSizes(self, metadata, store, peers);
         var positions = new ReaderPositions(dataPlane, metadata);

@@ -39,6 +39,9 @@ public interface CoordinatorNode {
     CompletionStage<ReadBatch> payloads(
             StoredSegment segment, long offset, int entriesMax, int bytesMax);
 
+    /** Completes once this node's clock has been compared with those of the other nodes. */
+    CompletionStage<Void> awaitClockCheck();
+
     /** Starts or joins the rollover of a segment that this node leads. */
     CompletionStage<Void> rollOver(SegmentId segment);
 

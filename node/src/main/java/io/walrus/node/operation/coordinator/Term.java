@@ -145,6 +145,8 @@ final class Term<C extends Coordinator> {
         return CompletableFuture.completedStage(
                         new StateLoader<>(typed, view, topic, runtime.node, terms.reads))
                 .thenCompose(StateLoader::load)
+                // A coordinator dates its state, and a group keeps the time at which it starts.
+                .thenCompose(loaded -> runtime.node.awaitClockCheck().thenApply(checked -> loaded))
                 .thenCompose(
                         loaded ->
                                 typed.start(loaded, log)

@@ -46,7 +46,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +95,6 @@ public final class Groups implements MaintainedPart {
     private final Node node;
     private final Scheduler scheduler;
     private final LongSupplier clockMillis;
-    private final Supplier<CompletionStage<Void>> clockCheck;
     private final GroupMemory memory;
     private final StateMemory states;
 
@@ -115,7 +113,6 @@ public final class Groups implements MaintainedPart {
      * @param readAhead pays for entries that are read before a worker asks for them
      * @param states limits the memory that tracks unfinished entries
      * @param clockMillis a wall clock, which may step in either direction
-     * @param clockCheck completes once that clock has been compared with those of the other nodes
      */
     public Groups(
             CoordinatorRuntime runtime,
@@ -125,8 +122,7 @@ public final class Groups implements MaintainedPart {
             MemoryBudget readAhead,
             StateMemory states,
             Scheduler scheduler,
-            LongSupplier clockMillis,
-            Supplier<CompletionStage<Void>> clockCheck) {
+            LongSupplier clockMillis) {
         this.runtime = runtime;
         this.terms = runtime.newTerms(LIMITS, states);
         this.states = states;
@@ -136,7 +132,6 @@ public final class Groups implements MaintainedPart {
         this.memory = new GroupMemory(readAhead, states, scheduler);
         this.scheduler = scheduler;
         this.clockMillis = clockMillis;
-        this.clockCheck = clockCheck;
         this.wallOffsetMillis = wallOffsetMillis();
         this.participants = participants;
         participants.register(TopicKind.GROUP_STATE, new AsParticipants());
@@ -452,11 +447,6 @@ public final class Groups implements MaintainedPart {
 
         @Override
         public CompletionStage<GroupCoordinator> start(Loaded<GroupState> loaded, StateLog log) {
-            // A coordinator keeps the time at which it starts, and delivers delayed records by it.
-            return clockCheck.get().thenCompose(checked -> resume(loaded, log));
-        }
-
-        private CompletionStage<GroupCoordinator> resume(Loaded<GroupState> loaded, StateLog log) {
             if (loaded.state().isPresent()) {
                 GroupState state = loaded.state().get();
                 if (loaded.source()

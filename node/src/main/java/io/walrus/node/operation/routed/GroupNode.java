@@ -74,6 +74,11 @@ public final class GroupNode implements Groups.Node {
     }
 
     @Override
+    public CompletionStage<Void> awaitClockCheck() {
+        return store.clock().awaitCheck();
+    }
+
+    @Override
     public CompletionStage<Void> rollOver(SegmentId segment) {
         return rollover.start(segment);
     }

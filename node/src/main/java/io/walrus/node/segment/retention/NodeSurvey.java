@@ -6,6 +6,7 @@ import io.walrus.metadata.NodeMetadata;
 import io.walrus.metadata.SegmentMetadata;
 import io.walrus.metadata.TopicMetadata;
 import io.walrus.node.peer.PeerLinks;
+import io.walrus.node.segment.Reason;
 import io.walrus.node.storage.SegmentStore;
 import io.walrus.node.storage.engine.WriteFault;
 import io.walrus.node.storage.format.StoredSegment;
@@ -72,6 +73,9 @@ public final class NodeSurvey {
     private final AtomicBoolean isCheckingClock = new AtomicBoolean();
     private final CompletableFuture<Void> clockCheck = new CompletableFuture<>();
     private volatile Set<Integer> drainingAtLastTick = Set.of();
+
+    /** Whether another node has ever answered, or this one was the only member. */
+    private volatile boolean hasCheckedClock;
 
     /** The version of the metadata, and the time, at the last measurement. Guarded by this. */
     private long measuredVersion = -1;
@@ -173,16 +177,26 @@ public final class NodeSurvey {
 
     /**
      * Completes once a wrong clock on this node would be noticed. A node waits for that only once,
-     * and no longer than a useful answer can take.
+     * and no longer than a useful answer can take. If no other node has answered by then, this
+     * fails until one does.
      */
     public CompletionStage<Void> awaitClockCheck(Scheduler scheduler) {
         if (knowsTheTime()) {
+            hasCheckedClock = true;
             return CompletableFuture.completedStage(null);
         }
         if (isCheckingClock.compareAndSet(false, true)) {
             checkClock(scheduler, ClusterClock.TOLERANCE_MILLIS);
         }
-        return clockCheck;
+        return clockCheck.thenRun(this::requireCheckedClock);
+    }
+
+    private void requireCheckedClock() {
+        if (!hasCheckedClock && !knowsTheTime()) {
+            throw Reason.RECOVERING.refusal(
+                    "node %d has not yet compared its clock with that of another node; try again"
+                            .formatted(self));
+        }
     }
 
     private void checkClock(Scheduler scheduler, long remainingMillis) {
@@ -329,6 +343,7 @@ public final class NodeSurvey {
         if (faultOf(host).isPresent()) {
             ticker.request();
         }
+        hasCheckedClock = true;
         answered.add(node);
     }
 

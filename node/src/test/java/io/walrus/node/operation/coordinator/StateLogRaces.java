@@ -217,6 +217,11 @@ public final class StateLogRaces {
         }
 
         @Override
+        public CompletionStage<Void> awaitClockCheck() {
+            return CompletableFuture.completedStage(null);
+        }
+
+        @Override
         public CompletionStage<Void> rollOver(SegmentId segment) {
             throw new UnsupportedOperationException();
         }

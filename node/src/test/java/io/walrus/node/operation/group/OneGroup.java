@@ -144,8 +144,7 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
                         budget,
                         new StateMemory(STATE_BYTES_MAX),
                         scheduler,
-                        () -> scheduler.currentTimeMillis() + wallOffsetMillis,
-                        () -> CompletableFuture.completedStage(null));
+                        () -> scheduler.currentTimeMillis() + wallOffsetMillis);
     }
 
     void apply(MetadataCommand command) {
@@ -428,6 +427,11 @@ final class OneGroup implements Groups.Node, Participants.Coordinators {
 
     @Override
     public CompletionStage<Void> sync() {
+        return CompletableFuture.completedStage(null);
+    }
+
+    @Override
+    public CompletionStage<Void> awaitClockCheck() {
         return CompletableFuture.completedStage(null);
     }
 

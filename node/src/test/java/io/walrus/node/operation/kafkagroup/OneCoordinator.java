@@ -164,6 +164,11 @@ public final class OneCoordinator implements CoordinatorNode, Participants.Coord
     }
 
     @Override
+    public CompletionStage<Void> awaitClockCheck() {
+        return CompletableFuture.completedStage(null);
+    }
+
+    @Override
     public CompletionStage<Void> rollOver(SegmentId segment) {
         rollOvers.add(segment);
         return new CompletableFuture<>();
