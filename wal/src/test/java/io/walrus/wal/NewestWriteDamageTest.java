@@ -24,7 +24,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damage to the newest acknowledged write, in every kind of file, is repaired or sets the mark. */
 class NewestWriteDamageTest {
@@ -377,6 +380,35 @@ class NewestWriteDamageTest {
         Place end = stopped.after(NEWEST, LogLayout.STREAMS);
 
         requireMark(stopped.openWith(disk -> disk.truncate(end.file(), end.position() - 1)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void topicsFileOfAClosedLogIsReportedAtAnyShorterLength(boolean syncsEachAppend) {
+        SteppedLog log = withTwoEntries(syncsEachAppend ? FsyncPolicy.each() : FsyncPolicy.none());
+        log.wal.close();
+        Stopped stopped = Stopped.byKill(log);
+        Place end = stopped.after(NEWEST, LogLayout.STREAMS);
+
+        assertThat(IntStream.range(0, end.position()))
+                .filteredOn(length -> !isReported(stopped, new Place(end.file(), length)))
+                .isEmpty();
+    }
+
+    /** A process that is killed just after it has created a file leaves it empty. */
+    @Test
+    void topicsFileThatEndsInItsHeaderAfterAKillIsReportedUnlessItIsEmpty() {
+        Stopped stopped = Stopped.byKill(withTwoEntries(FsyncPolicy.none()));
+        Path file = stopped.after(NEWEST, LogLayout.STREAMS).file();
+
+        assertThat(IntStream.range(0, FileHeader.BYTES))
+                .filteredOn(length -> !isReported(stopped, new Place(file, length)))
+                .containsExactly(0);
+    }
+
+    private static boolean isReported(Stopped stopped, Place cut) {
+        SteppedLog opened = stopped.openWith(disk -> disk.truncate(cut.file(), cut.position()));
+        return opened.loss().isPresent() || !opened.wal.recovery().damages().isEmpty();
     }
 
     @Test

@@ -71,6 +71,9 @@ public final class LossMark implements Finding.Judge {
     /** Whether the page cache is known to have kept every write of the previous run. */
     private final boolean isCacheIntact;
 
+    /** Whether this release's latest run was closed. An empty journal remains even then. */
+    private final boolean wasClosed;
+
     private volatile RunRecord record;
     private boolean isSetByThisOpening;
     private boolean isRunning;
@@ -82,6 +85,7 @@ public final class LossMark implements Finding.Judge {
         this.clock = options.clock();
         this.isObserved = options.observer() instanceof Observer;
         this.record = record;
+        this.wasClosed = record.run() == Run.CLOSED;
         this.isCacheIntact = hasSameCache() && !FailureMark.isIn(disk, dir);
     }
 
@@ -194,7 +198,7 @@ public final class LossMark implements Finding.Judge {
                     case SHORTENED_FILE -> isCacheIntact;
                     case DAMAGE -> true;
                 };
-        if (isDamage || record.run() == Run.CLOSED) {
+        if (isDamage || wasClosed) {
             set(Cause.DAMAGE);
         }
         foundUnclosedWrites();

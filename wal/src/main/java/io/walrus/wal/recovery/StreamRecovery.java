@@ -205,7 +205,13 @@ final class StreamRecovery {
     }
 
     private void reportAbandoned(RecoveredFile file) throws IOException {
-        if (isZero(file.path(), FileHeader.BYTES, file.bytes())) {
+        if (file.bytes() < FileHeader.BYTES) {
+            // A file is filled with zeros before it gets its header, and a crash may interrupt
+            // that.
+            boolean isBlank = isZero(file.path(), 0, file.bytes());
+            Finding finding = isBlank ? Finding.TORN_WRITE : Finding.SHORTENED_FILE;
+            findings.cut(record.name(), file.path(), 0, file.bytes(), finding);
+        } else if (isZero(file.path(), FileHeader.BYTES, file.bytes())) {
             findings.cut(new RecoveryReport.Cut(record.name(), file.path(), 0, file.bytes()));
         } else {
             reportCut(file.path(), 0, file.bytes(), Finding.LOST_WRITES);
