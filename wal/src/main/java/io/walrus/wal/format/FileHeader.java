@@ -109,4 +109,13 @@ public record FileHeader(
                         from.getInt(at + 28))
                 : null;
     }
+
+    /**
+     * Returns whether these bytes, which are all that a file has, are the beginning of a header.
+     * The first two do not show that, because a {@link PreallocationMark} starts with them too.
+     */
+    public static boolean isCutOff(ByteBuffer file) {
+        int common = file.mismatch(LittleEndian.allocate(Long.BYTES).putLong(MAGIC).flip());
+        return file.remaining() < BYTES && (common < 0 || common > 2);
+    }
 }

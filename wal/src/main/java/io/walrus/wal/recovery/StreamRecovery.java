@@ -205,16 +205,18 @@ final class StreamRecovery {
     }
 
     private void reportAbandoned(RecoveredFile file) throws IOException {
-        if (file.bytes() < FileHeader.BYTES) {
-            // A file is filled with zeros before it gets its header, and a crash may interrupt
-            // that.
-            boolean isBlank = isZero(file.path(), 0, file.bytes());
-            Finding finding = isBlank ? Finding.TORN_WRITE : Finding.SHORTENED_FILE;
-            findings.cut(record.name(), file.path(), 0, file.bytes(), finding);
+        if (endsInItsHeader(file)) {
+            findings.cut(record.name(), file.path(), 0, file.bytes(), Finding.SHORTENED_FILE);
         } else if (isZero(file.path(), FileHeader.BYTES, file.bytes())) {
             findings.cut(new RecoveryReport.Cut(record.name(), file.path(), 0, file.bytes()));
         } else {
             reportCut(file.path(), 0, file.bytes(), Finding.LOST_WRITES);
+        }
+    }
+
+    private boolean endsInItsHeader(RecoveredFile found) throws IOException {
+        try (DiskFile file = disk.openReadOnly(found.path())) {
+            return FileHeader.isCutOff(DiskFiles.readStart(file, FileHeader.BYTES));
         }
     }
 
