@@ -38,9 +38,9 @@ class SkippedCursorTest {
     @BeforeEach
     void aSegmentInTheMiddleIsGone() {
         node = new OneRouter(dir, 1_000, () -> 0);
-        node.metadata.apply(new RegisterNode(new NodeMetadata(2, "h:2", "h", 2, "store-2", 1), ""));
         node.startWith("events", 1);
         put('a');
+        node.metadata.apply(new RegisterNode(new NodeMetadata(2, "h:2", "h", 2, "store-2", 1), ""));
         assertThat(ask(new Command.Roll("events"))).isEqualTo(Reply.ok());
         rollOver(0, 2);
         rollOver(4, 2);
