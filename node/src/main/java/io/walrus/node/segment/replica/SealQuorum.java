@@ -67,7 +67,7 @@ final class SealQuorum {
     private final SegmentState state;
     private final List<Replica> sealed = new ArrayList<>();
     private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
-    private final Map<Replica, String> lastProgress = new ConcurrentHashMap<>();
+    private final Map<Replica, Reply.Err> lastProgress = new ConcurrentHashMap<>();
     private final Set<Replica> askedSpares = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
     private volatile long progressNanos;
@@ -170,8 +170,8 @@ final class SealQuorum {
         lastAnswers.put(target, err.message());
         if (new RefusedException(err).is(Reason.COPYING)) {
             // A copy that has only begun, or resumes after a failure, has not advanced.
-            String before = lastProgress.put(target, err.message());
-            if (before != null && !before.equals(err.message())) {
+            Reply.Err before = lastProgress.put(target, err);
+            if (before != null && !before.equals(err)) {
                 progressNanos = links.scheduler().nanoTime();
                 work.progressed();
             }
