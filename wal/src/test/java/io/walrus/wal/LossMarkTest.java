@@ -7,6 +7,7 @@ import io.walrus.wal.disk.DiskFiles;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.RunRecord;
+import io.walrus.wal.format.TopicTotals;
 import io.walrus.wal.health.LossMark;
 import io.walrus.wal.health.LossMark.Cause;
 import io.walrus.wal.health.LossMark.Loss;
@@ -248,7 +249,11 @@ class LossMarkTest {
             ByteBuffer file = ByteBuffer.wrap(golden.readAllBytes()).order(ByteOrder.LITTLE_ENDIAN);
             var record =
                     new RunRecord(
-                            RunRecord.Run.CACHED, 3, 0x1122_3344_5566_7788L, 1_767_323_045_000L);
+                            RunRecord.Run.CACHED,
+                            3,
+                            0x1122_3344_5566_7788L,
+                            1_767_323_045_000L,
+                            new TopicTotals(9, 7, 5_000_000_000L));
 
             assertThat(RunRecord.in(file)).contains(record);
             assertThat(record.bytes()).isEqualTo(file.position(RunRecord.POSITION));

@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -382,20 +383,99 @@ class NewestWriteDamageTest {
         requireMark(stopped.openWith(disk -> disk.truncate(end.file(), end.position() - 1)));
     }
 
-    /** A power cut may leave up to two bytes of a file that was prepared and removed unused. */
+    private static Stopped closed(SteppedLog log) {
+        log.wal.close();
+        return Stopped.byPowerCut(log);
+    }
+
+    private static FsyncPolicy policy(boolean syncsEachAppend) {
+        return syncsEachAppend ? FsyncPolicy.each() : FsyncPolicy.none();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void topicsFileOfAClosedLogIsReportedIfItWasShortened(boolean syncsEachAppend) {
-        SteppedLog log = withTwoEntries(syncsEachAppend ? FsyncPolicy.each() : FsyncPolicy.none());
-        log.wal.close();
-        Stopped stopped = Stopped.byKill(log);
+        Stopped stopped = closed(withTwoEntries(policy(syncsEachAppend)));
         Place end = stopped.after(NEWEST, LogLayout.STREAMS);
 
         assertThat(IntStream.range(0, end.position()))
                 .filteredOn(length -> !isReported(stopped, new Place(end.file(), length)))
-                .containsExactly(0, 1, 2);
+                .isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void removedNewestFileOfAClosedLogSetsTheMarkOnce(boolean isShared) {
+        SteppedLog log = new SteppedLog(FsyncPolicy.none());
+        if (isShared) {
+            log.wal.shareFilesAbove(0);
+        }
+        Stopped stopped = closed(log.append("x".repeat(isShared ? 1 : 60_000)).append(NEWEST));
+        Path file = stopped.after(NEWEST, LogLayout.STREAMS).file();
+
+        for (Path removed : List.of(file, LogLayout.streamIn(DIR, isShared ? 2 : 1))) {
+            SteppedLog opened = stopped.openWith(disk -> disk.removeTree(removed));
+            requireMark(opened);
+            assertThat(opened.afterKill().loss()).isEqualTo(opened.loss());
+        }
+    }
+
+    @Test
+    void lossOfEntriesFromBeforeAClosingIsNoticedAfterALaterCrash() {
+        SteppedLog log = withTwoEntries(FsyncPolicy.each());
+        log.wal.close();
+        SteppedLog later = log.afterPowerCut();
+        later.wal.append("newer", new byte[1]);
+        Stopped stopped = Stopped.byPowerCut(later);
+
+        assertThat(stopped.openWith(disk -> {}).loss()).isEmpty();
+        requireMark(stopped.openWith(disk -> disk.removeTree(LogLayout.streamIn(DIR, 1))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void topicThatIsDeletedOrEmptiedAfterAClosingIsNoLoss(boolean isDeleted) {
+        SteppedLog log = withTwoEntries(FsyncPolicy.each());
+        log.wal.append("other", new byte[1]);
+        log.wal.close();
+        SteppedLog later = log.afterPowerCut();
+
+        if (isDeleted) {
+            later.wal.delete(TOPIC);
+            later.wal.append(TOPIC, new byte[1]);
+        } else {
+            later.wal.truncateBefore(TOPIC, 2);
+        }
+
+        assertThat(later.afterPowerCut().loss()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void zeroedCreationOrDeletionOfAClosedLogSetsTheMark(boolean isDeletion) {
+        SteppedLog log = new SteppedLog(FsyncPolicy.each());
+        log.wal.create("one");
+        log.wal.create("two");
+        if (isDeletion) {
+            log.wal.delete("one");
+        }
+        var last = new Place(CATALOG, CatalogFormat.HEADER_BYTES + (isDeletion ? 4 : 2) * 56);
+
+        requireMark(closed(log).openWith(zeroFrom(last)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void catalogRecordOfAClosedLogIsNeverTakenForATornOne(boolean syncsEachAppend) {
+        SteppedLog log = new SteppedLog(policy(syncsEachAppend));
+        log.wal.create("one");
+        log.wal.seal("one");
+        var withinTheSeal = new Place(CATALOG, CatalogFormat.HEADER_BYTES + 2 * 56 + 24);
+
+        assertThat(closed(log).openWith(zeroFrom(withinTheSeal)).cause()).contains(Cause.DAMAGE);
+    }
+
+    /** A power cut may leave up to two bytes of a file that was prepared and removed unused. */
     @Test
     void topicsFileThatEndsInItsHeaderAfterAKillIsReported() {
         Stopped stopped = Stopped.byKill(withTwoEntries(FsyncPolicy.none()));

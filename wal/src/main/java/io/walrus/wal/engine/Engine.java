@@ -28,6 +28,7 @@ import io.walrus.wal.file.TailFiles;
 import io.walrus.wal.file.WriteBuffers;
 import io.walrus.wal.format.DirectoryFormat;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.format.TopicTotals;
 import io.walrus.wal.health.DiskErrors;
 import io.walrus.wal.health.FailureMark;
 import io.walrus.wal.health.LogHealth;
@@ -545,7 +546,11 @@ public final class Engine {
         }
         tails.clear();
         directFiles.clear();
-        loss.endRun();
+        TopicTotals totals = TopicTotals.NONE;
+        for (Stream topic : streams.values()) {
+            totals = totals.plus(topic.id(), topic.visibleEnd());
+        }
+        loss.endRun(totals);
     }
 
     public WalOptions options() {

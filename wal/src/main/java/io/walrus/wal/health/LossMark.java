@@ -10,6 +10,7 @@ import io.walrus.wal.disk.FullDisk;
 import io.walrus.wal.format.LogLayout;
 import io.walrus.wal.format.RunRecord;
 import io.walrus.wal.format.RunRecord.Run;
+import io.walrus.wal.format.TopicTotals;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -172,7 +173,7 @@ public final class LossMark implements Finding.Judge {
     private RunRecord withNewLoss(Cause cause) {
         // The clock keeps the ids apart if the record itself was lost.
         long id = Math.max(record.lossId() + 1, clock.millis());
-        return record.withLoss(CAUSES.indexOf(cause) + 1, id);
+        return record.withLoss(CAUSES.indexOf(cause) + 1, id).with(TopicTotals.NONE);
     }
 
     /**
@@ -203,6 +204,11 @@ public final class LossMark implements Finding.Judge {
         }
         foundUnclosedWrites();
         return isDamage;
+    }
+
+    /** Returns what the log held when it was last closed, unless a loss has been marked since. */
+    public TopicTotals atClosing() {
+        return record.atClosing();
     }
 
     /** Whether every write of the previous run is known to have survived. */
@@ -240,9 +246,9 @@ public final class LossMark implements Finding.Judge {
     }
 
     /** Records that everything is durable. After a failed opening, that is not known. */
-    public synchronized void endRun() throws IOException {
+    public synchronized void endRun(TopicTotals totals) throws IOException {
         if (isRunning) {
-            storeUnlessFull(record.with(Run.CLOSED, 0));
+            storeUnlessFull(record.with(Run.CLOSED, 0).with(totals));
         }
     }
 

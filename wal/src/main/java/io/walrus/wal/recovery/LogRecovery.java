@@ -13,6 +13,8 @@ import io.walrus.wal.file.SealedFiles;
 import io.walrus.wal.file.SharedFiles;
 import io.walrus.wal.file.StreamFile;
 import io.walrus.wal.format.LogLayout;
+import io.walrus.wal.format.TopicTotals;
+import io.walrus.wal.health.Finding;
 import io.walrus.wal.health.LossMark;
 import io.walrus.wal.health.UnsyncedBytes;
 import io.walrus.wal.stream.FileChain;
@@ -26,6 +28,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -50,9 +53,15 @@ public final class LogRecovery {
     /** The directories of streams. Most small topics have none. */
     private final Set<String> directories = new HashSet<>();
 
+    private final TopicTotals atClosing;
+
+    /** Of the topics that existed at that closing, as far as they have been recovered. */
+    private TopicTotals recovered = TopicTotals.NONE;
+
     public LogRecovery(
             WalOptions options, Disk disk, LossMark loss, Catalog catalog, CursorStore cursors) {
         this.loss = loss;
+        this.atClosing = loss.atClosing();
         this.options = options;
         this.disk = disk;
         this.catalog = catalog;
@@ -148,7 +157,19 @@ public final class LogRecovery {
                 }
             }
         }
+        Optional<String> lost = lossSinceClosing();
+        if (lost.isPresent()) {
+            findings.lost(services.streamsDir(), 0, lost.get(), Finding.DAMAGE);
+        }
         removeOrphans(services.streamsDir());
+    }
+
+    /**
+     * Describes a loss that has left no trace in the files, such as that of a topic's newest file.
+     * Lost entries show only after every topic has been recovered.
+     */
+    public Optional<String> lossSinceClosing() {
+        return atClosing.lossIn(recovered, catalog.found().idBound());
     }
 
     private Stream stream(StreamContext services, StreamRecord record, RecoveredStream found)
@@ -204,6 +225,9 @@ public final class LogRecovery {
             found = own.run();
         } else {
             found = new RecoveredStream(List.of(), 0, ownStart, 0, null, null, false, null);
+        }
+        if (record.id() <= atClosing.newestId()) {
+            recovered = recovered.plus(record.id(), found.endOffset());
         }
         return frames == null ? found : found.after(frames);
     }

@@ -29,6 +29,7 @@ import java.io.PrintStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -109,9 +110,7 @@ final class RecoveredLog implements Closeable {
     private static CatalogScan scanAgain(Disk disk, Path dir, CatalogScan first)
             throws IOException {
         boolean isShared = first.streams().keySet().stream().anyMatch(LogLayout::isSharedLog);
-        return isShared
-                ? CatalogScan.of(DiskFiles.readAll(disk, dir.resolve(LogLayout.CATALOG)))
-                : first;
+        return isShared ? catalogNow(disk, dir) : first;
     }
 
     /** Returns the totals of the shared files, which belong to no single topic. */
@@ -158,6 +157,31 @@ final class RecoveredLog implements Closeable {
         }
     }
 
+    /**
+     * Reports what is missing since the last closing, after every topic has been recovered. As a
+     * running log may be changing its files, a second recovery of the same topics must agree.
+     */
+    void checkAgainstClosing(Findings findings) throws IOException {
+        if (recovery.lossSinceClosing().isEmpty()) {
+            return;
+        }
+        try (RecoveredLog again = open(disk, dir, scan, silentFindings())) {
+            for (StreamRecord stream : scan.streams().values()) {
+                if (!LogLayout.isSharedLog(stream.name())) {
+                    again.recover(stream);
+                }
+            }
+            Optional<String> lost = again.recovery.lossSinceClosing();
+            if (lost.isPresent() && catalogNow(disk, dir).streams().equals(scan.streams())) {
+                findings.damaged(dir.resolve(LogLayout.STREAMS), 0, lost.get() + " is missing");
+            }
+        }
+    }
+
+    private static CatalogScan catalogNow(Disk disk, Path dir) throws IOException {
+        return CatalogScan.of(DiskFiles.readAll(disk, dir.resolve(LogLayout.CATALOG)));
+    }
+
     /** Returns a later recovery of the same log. This one cannot be repeated on its own overlay. */
     RecoveredLog secondLook() throws IOException {
         if (secondLook == null) {
@@ -174,10 +198,7 @@ final class RecoveredLog implements Closeable {
      * Where a stream starts now: the log may have given up entries, or all, since it was opened.
      */
     long startOffsetNow(StreamRecord stream) throws IOException {
-        StreamRecord now =
-                CatalogScan.of(DiskFiles.readAll(disk, dir.resolve(LogLayout.CATALOG)))
-                        .streams()
-                        .get(stream.name());
+        StreamRecord now = catalogNow(disk, dir).streams().get(stream.name());
         return now == null || now.id() != stream.id() ? Long.MAX_VALUE : now.startOffset();
     }
 

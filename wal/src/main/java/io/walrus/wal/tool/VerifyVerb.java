@@ -21,6 +21,7 @@ final class VerifyVerb {
             all = all.plus(new TopicScan(log, topic, findings).run(0, (bytes, at) -> {}));
             names.add(topic.words().topic());
         }
+        log.checkAgainstClosing(findings);
         log.cursors().run(topics, findings);
         for (Path unknown : log.leftovers()) {
             findings.note(

@@ -252,6 +252,17 @@ class WalToolTest {
     }
 
     @Test
+    void missingNewestFileOfAClosedLogIsDamage() throws IOException {
+        try (Wal wal = Wal.open(options())) {
+            wal.append("short", utf8("lost"));
+        }
+        Files.delete(file("0000000000000003/00000001.log"));
+
+        assertThat(run("verify", log())).isEqualTo(WalTool.DAMAGED);
+        assertThat(out).contains("(1 of the entries at the last closing) is missing");
+    }
+
+    @Test
     void aSealedTopicThatLostItsEndIsDamaged() throws IOException {
         Path file = file("0000000000000002/00000001.log");
         byte[] bytes = Files.readAllBytes(file);
