@@ -8,9 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The time of day, checked against the other nodes' clocks. Thread-safe; all times are milliseconds
@@ -37,6 +35,18 @@ public final class ClusterClock {
     /** Smaller steps do not matter to what is kept for a day. */
     private static final long LEAP_MILLIS_MIN = TimeUnit.HOURS.toMillis(1);
 
+    /** The comparison of this node's clock with the others. */
+    public interface Check {
+
+        /** See {@link ClusterClock#isConfirmed}. */
+        boolean knowsTheTime();
+
+        /** See {@link ClusterClock#awaitCheck}. By default, there is no node to wait for. */
+        default CompletionStage<Void> awaitClockCheck(Scheduler scheduler) {
+            return CompletableFuture.completedStage(null);
+        }
+    }
+
     /** Another node's wall clock and steady time, each minus this node's monotonic time. */
     private record Offsets(long wallMillis, long steadyMillis) {}
 
@@ -56,9 +66,7 @@ public final class ClusterClock {
     /** The later of each node's two offsets, in ascending order. */
     private volatile List<Long> latestOffsets = List.of();
 
-    private volatile BooleanSupplier isConfirmed = () -> true;
-    private volatile Supplier<CompletionStage<Void>> check =
-            () -> CompletableFuture.completedStage(null);
+    private volatile Check check = () -> true;
 
     /** The earliest time minus the monotonic one, when it was last compared. Guarded by this. */
     private long comparedOffsetMillis;
@@ -73,19 +81,13 @@ public final class ClusterClock {
         this.comparedOffsetMillis = scheduler.currentTimeMillis();
     }
 
-    /** Sets the test that {@link #isConfirmed} applies. */
-    public void confirmBy(BooleanSupplier test) {
-        isConfirmed = test;
+    public void confirmBy(Check comparison) {
+        check = comparison;
     }
 
     /** Whether enough other clocks are known to notice that this node's is wrong. */
     public boolean isConfirmed() {
-        return isConfirmed.getAsBoolean();
-    }
-
-    /** Sets what {@link #awaitCheck} waits for. */
-    public void checkBy(Supplier<CompletionStage<Void>> comparison) {
-        check = comparison;
+        return check.knowsTheTime();
     }
 
     /**
@@ -93,7 +95,7 @@ public final class ClusterClock {
      * time. Whatever dates data must wait for that, because an early date makes the data expire.
      */
     public CompletionStage<Void> awaitCheck() {
-        return check.get();
+        return check.awaitClockCheck(scheduler);
     }
 
     /** Returns the time with which to date an entry. */

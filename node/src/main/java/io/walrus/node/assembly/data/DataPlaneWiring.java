@@ -262,7 +262,6 @@ public final class DataPlaneWiring {
         var survey =
                 new NodeSurvey(
                         self.nodeId(), metadata, store, peers, liveNodes, store.clock(), disk);
-        store.clock().checkBy(() -> survey.awaitClockCheck(scheduler));
         var groups =
                 new Groups(
                         coordinators,

@@ -51,7 +51,7 @@ final class GenerationQuorum {
     private static final class Target {
         final AtomicInteger failures = new AtomicInteger();
         final AtomicInteger idleTicks = new AtomicInteger();
-        volatile String progress = "";
+        final CopyProgress progress = new CopyProgress();
         volatile String problem = "";
         volatile boolean hasCopy;
 
@@ -191,12 +191,10 @@ final class GenerationQuorum {
 
     private static void refused(Target target, Throwable failure) {
         RefusedException refusal = Refusals.from(failure);
-        String message = refusal.reply().message();
         if (!refusal.is(Reason.COPYING)) {
-            target.problem = "; " + message;
+            target.problem = "; " + refusal.reply().message();
             target.failures.incrementAndGet();
-        } else if (!message.equals(target.progress)) {
-            target.progress = message;
+        } else if (target.progress.advancesWith(refusal.reply())) {
             target.idleTicks.set(0);
         }
     }

@@ -67,7 +67,7 @@ final class SealQuorum {
     private final SegmentState state;
     private final List<Replica> sealed = new ArrayList<>();
     private final Map<Replica, String> lastAnswers = new ConcurrentHashMap<>();
-    private final Map<Replica, Reply.Err> lastProgress = new ConcurrentHashMap<>();
+    private final Map<Replica, CopyProgress> copies = new ConcurrentHashMap<>();
     private final Set<Replica> askedSpares = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<List<Replica>> done = new CompletableFuture<>();
     private volatile long progressNanos;
@@ -169,9 +169,7 @@ final class SealQuorum {
         Reply.Err err = Refusals.of(failure);
         lastAnswers.put(target, err.message());
         if (new RefusedException(err).is(Reason.COPYING)) {
-            // A copy that has only begun, or resumes after a failure, has not advanced.
-            Reply.Err before = lastProgress.put(target, err);
-            if (before != null && !before.equals(err)) {
+            if (copies.computeIfAbsent(target, _ -> new CopyProgress()).advancesWith(err)) {
                 progressNanos = links.scheduler().nanoTime();
                 work.progressed();
             }

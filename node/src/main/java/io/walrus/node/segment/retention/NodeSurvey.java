@@ -42,7 +42,7 @@ import java.util.function.Supplier;
  *
  * <p>The sizes can be 20 seconds old, or a minute more in an idle cluster with over 1,000 topics.
  */
-public final class NodeSurvey {
+public final class NodeSurvey implements ClusterClock.Check {
 
     /** Measuring the log visits every file, so an idle node with more topics does it rarely. */
     private static final int FEW_TOPICS_MAX = 1_000;
@@ -100,7 +100,7 @@ public final class NodeSurvey {
         this.peers = peers;
         this.liveNodes = liveNodes;
         this.clock = clock;
-        clock.confirmBy(this::knowsTheTime);
+        clock.confirmBy(this);
         store.disk().onChange(ticker::request);
     }
 
@@ -180,6 +180,7 @@ public final class NodeSurvey {
      * and no longer than a useful answer can take. If no other node has answered by then, this
      * fails until one does.
      */
+    @Override
     public CompletionStage<Void> awaitClockCheck(Scheduler scheduler) {
         if (knowsTheTime()) {
             hasCheckedClock = true;
@@ -211,7 +212,8 @@ public final class NodeSurvey {
     }
 
     /** Whether a majority has answered, so that a wrong clock on this node would be noticed. */
-    private boolean knowsTheTime() {
+    @Override
+    public boolean knowsTheTime() {
         Set<Integer> members = metadata.view().nodes().keySet();
         return members.stream().filter(node -> node == self || answered.contains(node)).count()
                 > members.size() / 2;
