@@ -158,23 +158,13 @@ final class RecoveredLog implements Closeable {
     }
 
     /**
-     * Reports what is missing since the last closing, after every topic has been recovered. As a
-     * running log may be changing its files, a second recovery of the same topics must agree.
+     * Reports what is missing since the last closing, after every topic has been recovered. A
+     * running log that has changed its catalog meanwhile may have removed it on purpose.
      */
     void checkAgainstClosing(Findings findings) throws IOException {
-        if (recovery.lossSinceClosing().isEmpty()) {
-            return;
-        }
-        try (RecoveredLog again = open(disk, dir, scan, silentFindings())) {
-            for (StreamRecord stream : scan.streams().values()) {
-                if (!LogLayout.isSharedLog(stream.name())) {
-                    again.recover(stream);
-                }
-            }
-            Optional<String> lost = again.recovery.lossSinceClosing();
-            if (lost.isPresent() && catalogNow(disk, dir).streams().equals(scan.streams())) {
-                findings.damaged(dir.resolve(LogLayout.STREAMS), 0, lost.get() + " is missing");
-            }
+        Optional<String> lost = recovery.lossSinceClosing();
+        if (lost.isPresent() && catalogNow(disk, dir).streams().equals(scan.streams())) {
+            findings.damaged(dir.resolve(LogLayout.STREAMS), 0, lost.get() + " is missing");
         }
     }
 

@@ -381,9 +381,13 @@ class WalToolTest {
 
     @Test
     void fileThatGetsItsHeaderBetweenAnyTwoReadsIsNotDamaged() throws IOException {
+        byte[] whileRunning;
         try (Wal wal = Wal.open(options())) {
             wal.append("live", utf8("entry"));
+            whileRunning = Files.readAllBytes(file("format.walrus"));
         }
+        // In a closed log, a file of zeros is a loss.
+        Files.write(file("format.walrus"), whileRunning);
         Path file = file("streams/0000000000000003");
         byte[] written = Files.readAllBytes(file);
         var readsLeft = new AtomicInteger();
