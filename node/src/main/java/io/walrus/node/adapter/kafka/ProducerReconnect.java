@@ -2,8 +2,10 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.task.Scheduler;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when to make a Java producer reconnect, so that it learns of a new leader.
@@ -11,7 +13,9 @@ import org.apache.kafka.common.protocol.Errors;
  * <p>That client ignores the leader in a successful reply, and logs a warning for any other reply.
  * It does refresh its metadata when a connection closes. The node therefore throttles it, so that
  * no request is in flight, and closes the connection during the pause. This happens only if much of
- * the connection's traffic is forwarded, since the pause also delays its other partitions.
+ * the connection's traffic is forwarded, since the pause also delays its other partitions. It does
+ * not happen while leaders move faster than a window lasts, since the next move would undo its
+ * gain.
  *
  * <p>Any thread may call. The lock guards the counts of the current window.
  */
@@ -28,7 +32,14 @@ final class ProducerReconnect {
     /** A pause is worth it if at least one batch in this many is forwarded. */
     private static final int BATCHES_PER_FORWARDED_MAX = 4;
 
+    private record Partition(String topic, Uuid topicId, int index) {}
+
     private final Scheduler clock;
+
+    /** The window's first forwarded partition, whose moves stand for those of the others. */
+    private @Nullable Partition watched;
+
+    private int watchedEpoch;
     private long windowStartNanos;
     private long batches;
     private long forwarded;
@@ -50,31 +61,49 @@ final class ProducerReconnect {
             if (reply.nodeEndpoints().isEmpty()) {
                 return;
             }
-            windowStartNanos = clock.nanoTime();
+            startWindow();
         }
         count(reply);
         if (clock.nanoTime() - windowStartNanos >= WINDOW_NANOS) {
             isPausing =
                     forwarded > forwardedBefore && forwarded * BATCHES_PER_FORWARDED_MAX >= batches;
-            windowStartNanos = clock.nanoTime();
-            batches = 0;
-            forwarded = 0;
+            startWindow();
         }
         if (isPausing) {
             reply.setThrottleTimeMs(PAUSE_MILLIS);
         }
     }
 
+    private void startWindow() {
+        windowStartNanos = clock.nanoTime();
+        batches = 0;
+        forwarded = 0;
+        watched = null;
+    }
+
     /** Only an idempotent producer is told the leader of a batch that was stored. */
     private void count(ProduceResponseData reply) {
         for (var topic : reply.responses()) {
             for (var result : topic.partitionResponses()) {
-                batches++;
                 if (result.errorCode() == Errors.NONE.code()
                         && result.currentLeader().leaderId() >= 0) {
+                    watch(
+                            new Partition(topic.name(), topic.topicId(), result.index()),
+                            result.currentLeader().leaderEpoch());
                     forwarded++;
                 }
+                batches++;
             }
+        }
+    }
+
+    private void watch(Partition partition, int leaderEpoch) {
+        if (partition.equals(watched) && leaderEpoch != watchedEpoch) {
+            startWindow();
+        }
+        if (watched == null) {
+            watched = partition;
+            watchedEpoch = leaderEpoch;
         }
     }
 }
