@@ -143,6 +143,8 @@ final class KafkaCutOffTest {
                 producer -> {
                     producer.beginTransaction();
                     var sent = producer.send(record);
+                    // Kafka's producer can send a commit ahead of the transaction's first batch.
+                    producer.flush();
                     producer.commitTransaction();
                     return sent.get().hasOffset();
                 });

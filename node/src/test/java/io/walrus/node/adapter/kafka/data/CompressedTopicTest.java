@@ -119,6 +119,8 @@ final class CompressedTopicTest {
             for (int i = 0; i < 199; i++) {
                 var _ = producer.send(new ProducerRecord<>(topic, 0, time, "k", VALUE));
             }
+            // Kafka's producer can send a commit ahead of the transaction's first batch.
+            producer.flush();
             producer.commitTransaction();
         }
         await(CLUSTER.walrus().send(new Command.Roll(topic)));
