@@ -2,7 +2,7 @@ package io.walrus.node.adapter.kafka;
 
 import io.walrus.node.task.Scheduler;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +32,10 @@ final class ProducerReconnect {
     /** A pause is worth it if at least one batch in this many is forwarded. */
     private static final int BATCHES_PER_FORWARDED_MAX = 4;
 
-    private record Partition(String topic, Uuid topicId, int index) {}
-
     private final Scheduler clock;
 
     /** The window's first forwarded partition, whose moves stand for those of the others. */
-    private @Nullable Partition watched;
+    private @Nullable TopicIdPartition watched;
 
     private int watchedEpoch;
     private long windowStartNanos;
@@ -88,7 +86,7 @@ final class ProducerReconnect {
                 if (result.errorCode() == Errors.NONE.code()
                         && result.currentLeader().leaderId() >= 0) {
                     watch(
-                            new Partition(topic.name(), topic.topicId(), result.index()),
+                            new TopicIdPartition(topic.topicId(), result.index(), topic.name()),
                             result.currentLeader().leaderEpoch());
                     forwarded++;
                 }
@@ -97,7 +95,7 @@ final class ProducerReconnect {
         }
     }
 
-    private void watch(Partition partition, int leaderEpoch) {
+    private void watch(TopicIdPartition partition, int leaderEpoch) {
         if (partition.equals(watched) && leaderEpoch != watchedEpoch) {
             startWindow();
         }
