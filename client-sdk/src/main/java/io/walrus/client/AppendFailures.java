@@ -60,6 +60,11 @@ final class AppendFailures {
                 || WalrusClientException.hasCode(failure, ErrorCode.STORAGE_FAILED);
     }
 
+    /** Returns whether its connection ended or timed out before a reply arrived. */
+    static boolean isUnanswered(WalrusClientException failure) {
+        return failure.kind() == Kind.CONNECTION_LOST || failure.kind() == Kind.TIMED_OUT;
+    }
+
     /** Whether the asked node does not know the segment yet. */
     static boolean isBehind(WalrusClientException failure) {
         return WalrusClientException.hasCode(failure, ErrorCode.NO_SEGMENT);

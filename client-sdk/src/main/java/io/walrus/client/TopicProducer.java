@@ -525,7 +525,8 @@ final class TopicProducer {
             return;
         }
         boolean isUnreachable = failure.kind() == Kind.CANNOT_CONNECT && connection != any;
-        if (isUnreachable) {
+        // A proxy may accept connections that lead nowhere. One loss does not justify a detour.
+        if (isUnreachable || (failedRounds > 0 && AppendFailures.isUnanswered(failure))) {
             leaders.avoid(connection);
         }
         // Records have no older verb to fall back to.

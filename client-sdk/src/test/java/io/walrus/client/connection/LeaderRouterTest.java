@@ -27,10 +27,13 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The client has only the address of node 1, and node 2 leads every partition. */
 final class LeaderRouterTest {
@@ -265,7 +268,7 @@ final class LeaderRouterTest {
 
     @Test
     @Tag("slow")
-    void appendAvoidsABadLinkToALeaderOfAnOlderCluster() {
+    void appendAvoidsABadLinkToALeaderDuringAnUpgrade() {
         fingerprint = "";
         options.setAddresses(List.of(home.server.address(), new Node().server.address()));
         var orders =
@@ -277,6 +280,44 @@ final class LeaderRouterTest {
 
         until(appended::succeeded);
         assertThat(home.appends()).isEqualTo(1);
+    }
+
+    /** A proxy or a forwarded port accepts connections even if it cannot reach its node. */
+    @ParameterizedTest(name = "older nodes: {0}, the address hangs up: {1}")
+    @CsvSource({"true, false", "true, true", "false, true"})
+    void appendAvoidsAnAddressThatAcceptsConnectionsButNeverReplies(
+            boolean isOlder, boolean hangsUp) {
+        if (isOlder) {
+            fingerprint = "";
+            Stream.of(home, leader).forEach(node -> node.greet(ScriptedServer.OLD_HELLO));
+        }
+        // As with the defaults, reconnecting takes less than an attempt's timeout.
+        options.setAddresses(List.of(home.server.address(), leader.server.address()))
+                .setReconnectPauseMillisMax(50)
+                .setRequestTimeoutMillis(1_000);
+        var orders =
+                WalrusClient.create(vertx, options).topic("orders", Codec.string(), Codec.string());
+        until(() -> await(orders.append("ada", "before").map(true).otherwise(false)));
+        leader.isSilent = true;
+        leader.hangsUp = hangsUp;
+
+        until(() -> await(orders.append("ada", "after").map(true).otherwise(false)));
+
+        assertThat(home.appends()).isPositive();
+    }
+
+    @Test
+    void appendReturnsToItsLeaderAfterOneLostConnection() {
+        var orders =
+                WalrusClient.create(vertx, options).topic("orders", Codec.string(), Codec.string());
+        leader.holds = request -> leader.held.isEmpty() && leader.appends() == 1;
+        Future<?> appended = orders.append("ada", "entry");
+        until(() -> leader.held.size() == 1);
+
+        leader.held.getFirst().close();
+
+        await(appended);
+        assertThat(home.appends()).isZero();
     }
 
     @Test
@@ -319,6 +360,7 @@ final class LeaderRouterTest {
         final List<Conversation> held = new CopyOnWriteArrayList<>();
         volatile Predicate<Request> holds = request -> false;
         volatile boolean isSilent;
+        volatile boolean hangsUp;
         private volatile Reply hello = ScriptedServer.OLD_HELLO;
 
         Node() {
@@ -326,7 +368,11 @@ final class LeaderRouterTest {
         }
 
         void greet(NodeGreeting greeting) {
-            hello = new Reply.Json(greeting.addTo(new JsonObject()).encode());
+            greet(new Reply.Json(greeting.addTo(new JsonObject()).encode()));
+        }
+
+        void greet(Reply reply) {
+            hello = reply;
             server.answerProbesWith(hello);
         }
 
@@ -347,6 +393,9 @@ final class LeaderRouterTest {
         }
 
         void serve(Conversation from, Request request) {
+            if (hangsUp) {
+                from.close();
+            }
             if (isSilent) {
                 return;
             }
