@@ -69,6 +69,9 @@ public final class Journal {
     /** The disk was full; not retried before the active file is full. */
     private volatile boolean spareRefused;
 
+    /** The committer has no file, so every append is waiting. */
+    private volatile boolean isRotating;
+
     private final JournalWriter writer;
     private JournalFile active;
     private long lastSequence;
@@ -120,13 +123,14 @@ public final class Journal {
 
     /**
      * Syncs a large file in steps with pauses, because each append waits for what the disk is
-     * writing; without pauses once the active file is nearly full.
+     * writing; without pauses once the active file is nearly full. If the appends are already
+     * waiting for the file, each further step would only delay them by another sync.
      */
     private void fillGradually(DiskFile file, int sizeBytes) throws IOException {
         for (int from = 0; from < sizeBytes; from += FILLED_AT_ONCE_BYTES) {
             long started = System.nanoTime();
             FileFactory.fill(file, from, Math.min(sizeBytes, from + FILLED_AT_ONCE_BYTES));
-            if (sizeBytes > FILLED_AT_ONCE_BYTES) {
+            if (sizeBytes > FILLED_AT_ONCE_BYTES && !isRotating) {
                 file.force();
                 if (position < active.sizeBytes() / 4 * 3) {
                     LockSupport.parkNanos(System.nanoTime() - started);
@@ -260,6 +264,18 @@ public final class Journal {
      * frees the active file.
      */
     void rotate(Syncer syncer) throws IOException {
+        isRotating = true;
+        try {
+            activateNext(syncer);
+        } finally {
+            isRotating = false;
+        }
+        position = JournalHeader.BYTES;
+        groupStart = JournalHeader.BYTES;
+        spareRefused = false;
+    }
+
+    private void activateNext(Syncer syncer) throws IOException {
         if (spareCount == 0 && mayGrow()) {
             // It may be in the making: to wait for that is less than a checkpoint.
             prepareSpare();
@@ -275,9 +291,6 @@ public final class Journal {
                 checkpointing.unlock();
             }
         }
-        position = JournalHeader.BYTES;
-        groupStart = JournalHeader.BYTES;
-        spareRefused = false;
     }
 
     /** A spare file has a lower sequence number, so it is used first. */

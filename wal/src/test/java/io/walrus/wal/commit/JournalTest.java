@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.walrus.wal.FsyncPolicy;
 import io.walrus.wal.WalObserver;
+import io.walrus.wal.disk.Disk;
 import io.walrus.wal.file.FileHandleCache;
 import io.walrus.wal.format.JournalHeader;
 import io.walrus.wal.format.LittleEndian;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -119,6 +121,53 @@ final class JournalTest {
         assertThat(checkpoint).isNotDone();
         goOn.countDown();
         checkpoint.get(50, TimeUnit.SECONDS);
+    }
+
+    /** On a disk with slow syncs, one for each step would hold up all appends for many seconds. */
+    @Test
+    void largeFileIsSyncedInStepsOnlyWhileNoAppendWaitsForIt() throws IOException {
+        var syncs = new AtomicInteger();
+        openGrowing(syncs::incrementAndGet);
+
+        syncs.set(0);
+        journal.rotate(syncer(() -> {}));
+        assertThat(syncs).hasValue(1);
+
+        syncs.set(0);
+        journal.prepareSpare();
+        assertThat(syncs).hasValue(4 + 1);
+    }
+
+    @Test
+    void remainingStepsAreSkippedOnceAnAppendWaitsForTheFile() throws Exception {
+        var syncs = new AtomicInteger();
+        Syncer syncer = syncer(() -> {});
+        var rotation =
+                new FutureTask<Integer>(
+                        () -> {
+                            journal.rotate(syncer);
+                            return journal.room();
+                        });
+        var committer = new Thread(rotation);
+        openGrowing(
+                () -> {
+                    // The first sync is that of the first file.
+                    if (syncs.incrementAndGet() == 2) {
+                        committer.start();
+                        Awaitility.await()
+                                .until(() -> committer.getState() == Thread.State.WAITING);
+                    }
+                });
+
+        journal.prepareSpare();
+
+        assertThat(rotation.get()).isGreaterThan(3 * FILE_BYTES);
+        assertThat(syncs).hasValue(3);
+    }
+
+    private void openGrowing(Runnable beforeSync) throws IOException {
+        Disk watched = ChangedDisk.beforeSyncsOfNewFiles(disk, beforeSync);
+        journal = new Journal(watched, DIR, salts::incrementAndGet, 9, 4 * FILE_BYTES);
     }
 
     @Test

@@ -53,6 +53,21 @@ public final class ChangedDisk {
                                 : open.call());
     }
 
+    /** Runs the action before each sync of a file that was created through the returned disk. */
+    public static Disk beforeSyncsOfNewFiles(Disk disk, Runnable action) {
+        Change beforeSync =
+                (arguments, sync) -> {
+                    action.run();
+                    return sync.call();
+                };
+        return changing(
+                Disk.class,
+                disk,
+                "create",
+                (arguments, create) ->
+                        changing(DiskFile.class, create.call(), "force", beforeSync));
+    }
+
     /** Refuses to overwrite and sync the file, as a full copy-on-write file system does. */
     public static Disk withoutSpaceToRewrite(Disk disk, Path file) {
         Change refusal =
