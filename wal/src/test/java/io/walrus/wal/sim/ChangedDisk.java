@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.function.IntSupplier;
 
 /** Disks that behave like another one but for a single method. */
@@ -38,11 +39,7 @@ public final class ChangedDisk {
 
     /** Runs the action before each read through a read-only handle of the file. */
     public static Disk beforeReadsOf(Disk disk, Path file, Callable<?> action) {
-        Change beforeRead =
-                (arguments, read) -> {
-                    action.call();
-                    return read.call();
-                };
+        Change beforeRead = precededBy(action);
         return changing(
                 Disk.class,
                 disk,
@@ -55,11 +52,7 @@ public final class ChangedDisk {
 
     /** Runs the action before each sync of a file that was created through the returned disk. */
     public static Disk beforeSyncsOfNewFiles(Disk disk, Runnable action) {
-        Change beforeSync =
-                (arguments, sync) -> {
-                    action.run();
-                    return sync.call();
-                };
+        Change beforeSync = precededBy(Executors.callable(action));
         return changing(
                 Disk.class,
                 disk,
@@ -82,6 +75,13 @@ public final class ChangedDisk {
                         file.equals(arguments[0])
                                 ? changing(DiskFile.class, open.call(), "writeAndForce", refusal)
                                 : open.call());
+    }
+
+    private static Change precededBy(Callable<?> action) {
+        return (arguments, original) -> {
+            action.call();
+            return original.call();
+        };
     }
 
     private static Disk returning(Disk disk, String name, Object result) {
