@@ -140,6 +140,7 @@ class LauncherTest {
         "get, -verbose:gc, Xlog",
         "get, -Dio.netty.jfr.enabled=true, jfr.enabled",
         "node, -XX:MaxInlineLevel=9, MaxInlineLevel",
+        "node, -XX:MinHeapFreeRatio=95, MaxHeapFreeRatio",
         "node, -XX:InitialTenuringThreshold=7, MaxTenuringThreshold"
     })
     void optionOfTheUserReplacesOnlyTheOneThatConflicts(
