@@ -2,6 +2,7 @@ package io.walrus.node.client;
 
 import static io.walrus.node.NodeFixture.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -35,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.assertj.core.groups.Tuple;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -148,19 +150,24 @@ final class TakeAnyTest {
     void partsDivideTheLimitsAmongPartitions() {
         Awaitility.await()
                 .pollInSameThread()
-                .until(this::takeFromFourBacklogs, List.of(0, 1, 2)::equals);
+                .until(
+                        this::takeFromFourBacklogs,
+                        List.of(tuple(0, 2), tuple(1, 1), tuple(2, 2))::equals);
     }
 
-    /** Checks the limits of one take, and returns its partitions. */
-    private List<Integer> takeFromFourBacklogs() {
-        for (int job = 0; job < 4 * 3; job++) {
-            walrus.put(topic + "@" + job % 4, Buffer.buffer("job"));
+    /** Checks the limits of one take, and returns its partitions with their numbers of entries. */
+    private List<Tuple> takeFromFourBacklogs() {
+        for (int partition : List.of(0, 0, 0, 1, 2, 2, 2, 3, 3, 3)) {
+            walrus.put(topic + "@" + partition, Buffer.buffer("job"));
         }
 
         List<TakenPart> parts = takeParts(3, 7, 1 << 20);
 
-        assertThat(parts).hasSizeBetween(1, 3).allMatch(part -> part.entries().size() == 2);
-        return parts.stream().map(TakenPart::partition).toList();
+        assertThat(parts).hasSizeBetween(1, 3);
+        for (TakenPart part : parts) {
+            assertThat(part.entries()).hasSizeBetween(part.partition() == 1 ? 1 : 2, 2);
+        }
+        return parts.stream().map(part -> tuple(part.partition(), part.entries().size())).toList();
     }
 
     @Test
