@@ -82,6 +82,7 @@ final class TypedApplication {
     private final Set<Integer> worked = new HashSet<>();
     private final List<String> violations = new ArrayList<>();
     private int workedAtomically;
+    private int resultsRead;
     private int quietTurns;
     private boolean isStopped;
 
@@ -265,12 +266,12 @@ final class TypedApplication {
                 .forEach(topic -> checkAppends(callsOf(topic.name()), stored(topic)));
 
         List<Integer> all = valuesOf(stored(orders));
-        await("the reader", () -> read.size() >= all.size());
+        awaitBacklog("the reader", () -> all.size() - read.size());
         checkAppends(callsOf(orders.name()), onEventLoop(() -> List.copyOf(read)));
-        await("the worker", () -> worked.containsAll(all));
-        Awaitility.await("the atomic worker")
-                .atMost(WAIT)
-                .until(() -> stored(results).size() >= all.size());
+        awaitBacklog(
+                "the worker", () -> (int) all.stream().filter(n -> !worked.contains(n)).count());
+        context.runOnContext(turn -> countResults());
+        awaitBacklog("the atomic worker", () -> all.size() - resultsRead);
         assertThat(valuesOf(stored(results))).containsExactlyInAnyOrderElementsOf(all);
 
         checkCount(
@@ -279,6 +280,23 @@ final class TypedApplication {
         assertThat(history).isEqualTo(IntStream.range(0, history.size()).boxed().toList());
         checkCount(callsOf("decisions"), history.size());
         retried(client::close);
+    }
+
+    private void countResults() {
+        results.reader(new TopicReaderOptions())
+                .exceptionHandler(failure -> violations.add("reading results failed: " + failure))
+                .handler(result -> resultsRead++);
+    }
+
+    /**
+     * Waits until a consumer has caught up, and fails if it stalls. Appends do not slow down with
+     * the machine, so a slow run leaves a larger backlog, and has to take longer to clear it.
+     */
+    private void awaitBacklog(String consumer, Supplier<Integer> backlog) {
+        for (int left = onEventLoop(backlog); left > 0; left = onEventLoop(backlog)) {
+            int before = left;
+            await(consumer + ", with " + left + " entries left", () -> backlog.get() < before);
+        }
     }
 
     private static void checkAppends(Calls made, List<TypedEntry<String, Integer>> entries) {
