@@ -165,7 +165,12 @@ class Walrus:
     def await_settled(self, brokers: Sequence[Server]) -> None:
         # Until both followers vote, a crash would stop the cluster instead of causing a failover.
         command = [*self.cli(brokers[0]), "cluster", "nodes"]
-        eventually(lambda: len(re.findall(r"\bvoter\b", attempt(command).stdout)), 2, TIMEOUT_SECONDS)
+
+        def state() -> str:
+            listed = attempt(command)
+            return "2 voters" if len(re.findall(r"\bvoter\b", listed.stdout)) == 2 else listed.stdout + listed.stderr
+
+        eventually(state, "2 voters", TIMEOUT_SECONDS)
 
 
 def tokens_file(users: Mapping[str, str]) -> dict[str, object]:
