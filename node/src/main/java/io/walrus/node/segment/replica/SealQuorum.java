@@ -226,15 +226,15 @@ final class SealQuorum {
             return;
         }
         have.forEach(lastAnswers::remove);
+        String answers =
+                lastAnswers.isEmpty()
+                        ? "no other replica has answered"
+                        : String.join("; ", lastAnswers.values());
         done.completeExceptionally(
                 new RefusedException(
                         code,
                         "expected %d replicas with all %d entries of %s, found %d; %s"
                                 .formatted(
-                                        targets.needed(),
-                                        count,
-                                        segment,
-                                        have.size(),
-                                        String.join("; ", lastAnswers.values()))));
+                                        targets.needed(), count, segment, have.size(), answers)));
     }
 }

@@ -284,7 +284,11 @@ public final class MemberAdmission {
     private void ended(String what, String problem) {
         String now = problem.isEmpty() ? "" : "; before: " + problem;
         if (!now.isEmpty() && !now.equals(lastProblem)) {
-            LOG.log(System.Logger.Level.WARNING, "{0}: {1}", what, problem);
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "A step in the admission of a node failed and will be retried ({0}): {1}",
+                    what,
+                    problem);
         }
         lastProblem = now;
     }
